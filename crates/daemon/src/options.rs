@@ -76,6 +76,9 @@ pub struct Options {
     /// On a mirror: serves websites and WebSockets under a domain name.
     #[doc(hidden)]
     pub https: Option<HttpsOptions>,
+    /// The addresses of that server's reverse proxy, if it is on another computer. Its port then accepts only those.
+    #[doc(hidden)]
+    pub proxies: Vec<ipnet::IpNet>,
     /// Runs only the services that fetch feeds, for a command that has to catch up first.
     #[doc(hidden)]
     pub sync_only: bool,
@@ -95,8 +98,6 @@ pub struct HttpsOptions {
     pub acme_url: Option<String>,
     /// Serves plain HTTP on this loopback port, for a reverse proxy that has the certificate.
     pub proxy_port: Option<u16>,
-    /// The addresses of that proxy, if it is on another computer. The port then accepts only those.
-    pub proxies: Vec<ipnet::IpNet>,
     /// The folder of the packages that it offers.
     pub downloads: Option<PathBuf>,
     /// A second name, under which it serves the browser app and nothing else.
@@ -150,6 +151,7 @@ impl Default for Options {
             max_service_delay: None,
             https: None,
             sync_only: false,
+            proxies: Vec::new(),
         }
     }
 }

@@ -226,7 +226,7 @@ fn an_applicant_is_told_to_wait_and_sees_nobody_until_approved() {
     close_laptop(&mut ada);
     let [mut bea, cy] = ["Bea", "Cy"].map(person);
     for node in [&bea, &cy] {
-        assert_eq!(open(node, "accept", &new["url"])["state"], "approval");
+        assert_eq!(open(node, "accept", &new["url"])["awaits_approval"], true);
         let group = group(node);
         assert_eq!(
             (&group["awaits_approval"], &group["members"]),
@@ -250,7 +250,7 @@ fn an_applicant_is_told_to_wait_and_sees_nobody_until_approved() {
     );
     close_laptop(&mut ada);
     until("the refusal", || group(&cy)["refusal"] == "declined");
-    assert_eq!(open(&cy, "show", &new["url"])["state"], "refused");
+    assert_eq!(open(&cy, "show", &new["url"])["refusal"], "declined");
     refuses(
         &cy.shell,
         &["invite", "accept", text(&new["url"])],

@@ -26,7 +26,7 @@ fn those_whom_a_link_does_not_admit_are_told() {
     for node in [&cy, &dan] {
         open(node, "accept", &guarded["url"]);
         until("the answer", || {
-            open(node, "show", &guarded["url"])["state"] == "approval"
+            open(node, "show", &guarded["url"])["awaits_approval"] == true
         });
     }
     assert_eq!(list(&links(&ada)[0]["requests"]).len(), 2);
@@ -43,7 +43,7 @@ fn a_friend_who_needs_approval_is_told_so() {
     let new = create(&ada, &["--approve"]);
     open(&bea, "accept", &new["url"]);
     until("the answer", || {
-        open(&bea, "show", &new["url"])["state"] == "approval"
+        open(&bea, "show", &new["url"])["awaits_approval"] == true
     });
     assert_eq!(ada.shell.json(&["friend"])[0]["state"], "incoming");
     ada.shell.run(&["invite", "approve", &bea.account]).ok();

@@ -145,7 +145,7 @@ impl Server {
             client.set_ip(client.ip().to_canonical());
             // A proxy is trusted to name its clients, so nobody else may use its port.
             let is_proxy = |proxy: &ipnet::IpNet| proxy.contains(&client.ip());
-            let proxies = &self.https.options.proxies;
+            let proxies = &self.https.proxies;
             if !proxies.is_empty() && !proxies.iter().any(is_proxy) {
                 continue;
             }

@@ -38,6 +38,7 @@ const RELOAD_INTERVAL: Duration = Duration::from_mins(1);
 
 pub(crate) struct Https {
     pub(super) options: HttpsOptions,
+    pub(super) proxies: Vec<ipnet::IpNet>,
     pub(super) listeners: Vec<Listener>,
     pub(super) certificates: Arc<Names>,
     /// The browser app, if it has a name here.
@@ -116,7 +117,7 @@ impl Https {
                 None => Acme::new(&options, home.path(), name).stored(),
             };
         }
-        let hosts = match all.local || options.proxy_port.is_some() && options.proxies.is_empty() {
+        let hosts = match all.local || options.proxy_port.is_some() && all.proxies.is_empty() {
             true => vec![Ipv4Addr::LOCALHOST.into()],
             false => vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
         };
@@ -127,6 +128,7 @@ impl Https {
             )
             .await?,
             options,
+            proxies: all.proxies.clone(),
             certificates,
             bundle,
             instance: getrandom::u64().map_err(anyhow::Error::msg)?.to_string(),

@@ -176,7 +176,7 @@ impl Operator<'_> {
                     ..LinkOptions::to(group)
                 };
                 let own = format!("ourspace:{}", self.0.account());
-                self.0.invitations().create(&own, options).await?.url
+                self.0.invitations().create_with(&own, options).await?.url
             }
         };
         let answer = JoinAnswer::Admitted(link);
@@ -189,9 +189,7 @@ impl Operator<'_> {
         match command {
             OperatorCommand::Quota(user, bytes) => node.set_user_quota(self.user(&user)?, bytes),
             OperatorCommand::Remove(user) => node.remove_user(self.user(&user)?),
-            OperatorCommand::Allowance(guests) => {
-                home.write(|writer| Ok(writer.put_setting(guests::ALLOWANCE, &guests)?))
-            }
+            OperatorCommand::Allowance(guests) => self.set_allowance(guests),
             OperatorCommand::Total(bytes) => {
                 node.writable(|node| {
                     mirror::limit(node.home(), bytes)
@@ -201,9 +199,7 @@ impl Operator<'_> {
                 Ok(())
             }
             OperatorCommand::RemoveFile(url) => self.remove_file(&url),
-            OperatorCommand::Dismiss(report) => {
-                home.write(|writer| Ok(writer.private().delete_reports(report)?))
-            }
+            OperatorCommand::Dismiss(report) => self.dismiss(report),
             OperatorCommand::FrontPage(change) => {
                 home.write(|writer| FrontPage::change(writer, change))
             }
@@ -213,13 +209,31 @@ impl Operator<'_> {
         }
     }
 
-    /// The account with an address or a handle.
-    fn user(self, name: &str) -> Result<Account> {
+    /// On a mirror: sets how many guests each user may invite. Guests beyond it stay.
+    pub fn set_allowance(self, guests: u8) -> Result<()> {
+        self.0.require_mirror(true)?;
+        self.0
+            .home()
+            .write(|writer| Ok(writer.put_setting(guests::ALLOWANCE, &guests)?))
+    }
+
+    /// On a mirror: deletes one report, or all.
+    pub fn dismiss(self, report: Option<u32>) -> Result<()> {
+        self.0.require_mirror(true)?;
+        self.0
+            .home()
+            .write(|writer| Ok(writer.private().delete_reports(report)?))
+    }
+
+    /// On a mirror: the account with an address or a handle.
+    pub fn user(self, name: &str) -> Result<Account> {
         let owner = handles::owner(&self.0.home().store().read()?, name.trim())?;
         Ok(owner.ok_or(HostError::Unknown)?.0)
     }
 
-    fn remove_file(self, url: &str) -> Result<()> {
+    /// On a mirror: deletes and blocks the file at a URL in all its sizes, or the files of the post there.
+    pub fn remove_file(self, url: &str) -> Result<()> {
+        self.0.require_mirror(true)?;
         let files = takedown::files_at(&self.0.home().store().read()?, &self.0.complete_url(url)?)?;
         files.first().ok_or(HostError::NoFile)?;
         self.0.writable(|node| {

@@ -200,7 +200,7 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
         )));
     }
     let link = Handle::current().block_on(call.app.node.invite()).link;
-    Ok(Answer::of(&block_on(invitations.create(&link, options))?)?.made())
+    Ok(Answer::of(&block_on(invitations.create_with(&link, options))?)?.made())
 }
 
 fn list(call: &ApiCall) -> Result<Answer, Problem> {
@@ -281,7 +281,7 @@ fn replace_mirror(call: &ApiCall) -> Result<Answer, Problem> {
 fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
     let Purpose { group } = call.sent()?;
     authorize(call, group)?;
-    block_on(call.app.node.invitations().revoke(group))?;
+    block_on(call.app.node.invitations().revoke_all(group))?;
     Ok(Answer::done())
 }
 

@@ -1,6 +1,6 @@
 //! What the timeline says about links and groups: requests that need the user, and their own that are undecided.
 
-use ourspace_node::{api::InvitationState, messages::ChatView};
+use ourspace_node::messages::ChatView;
 
 use super::{error::PageError, invitation, request::PageRequest};
 use crate::view::View;
@@ -19,15 +19,10 @@ pub(super) fn all(request: &PageRequest) -> Result<Vec<Notice>, PageError> {
     for (link, view) in node.invitations().undecided()? {
         all.push(Notice {
             subject: view.group_name.unwrap_or(view.display_name),
-            text: words.t(
-                match view
-                    .refusal
-                    .filter(|_| view.state == InvitationState::Refused)
-                {
-                    Some(denial) => invitation::denial_key(denial),
-                    None => "invitation-approval",
-                },
-            ),
+            text: words.t(match view.refusal {
+                Some(denial) => invitation::denial_key(denial),
+                None => "invitation-approval",
+            }),
             path: invitation::path(&link)?.unwrap_or_default(),
         });
     }

@@ -163,7 +163,7 @@ async fn revoke(request: PageRequest, Form(Chosen { group, link }): Form<Chosen>
     let revoked = request.offload(|node| async move {
         match link {
             Some(id) => Box::pin(node.invitations().revoke_one(&id)).await,
-            None => Box::pin(node.invitations().revoke(group)).await,
+            None => Box::pin(node.invitations().revoke_all(group)).await,
         }
     });
     let revoked = revoked.await;
@@ -294,7 +294,9 @@ async fn create(request: PageRequest, Form(form): Form<NewLink>) -> Response {
         let places = Box::pin(invitations.places()).await?;
         match places.filter(|places| sent.anyway.is_none() && options.uses > Some(*places)) {
             Some(places) => Ok(Err(places)),
-            None => Box::pin(invitations.create(&own, options)).await.map(Ok),
+            None => Box::pin(invitations.create_with(&own, options))
+                .await
+                .map(Ok),
         }
     });
     let created = created.await;

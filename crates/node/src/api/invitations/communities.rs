@@ -3,15 +3,14 @@
 use ourspace_e2ee::{community::Body, group::GroupId, invitation::Invitation};
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
-    host::{
-        PairingCode,
-        invitation::{Denial, MAX_LIFETIME},
-    },
+    host::{PairingCode, invitation::MAX_LIFETIME},
     tox::Peer,
 };
 use ourspace_store::{Private, Selection};
 
-use super::{InvitationError, InvitationState, Invitations, LinkOptions, Result, guest_code};
+use super::{
+    InvitationError, InvitationState, Invitations, LinkOptions, Progress, Result, guest_code,
+};
 use crate::{
     communities::{
         CommunityError, CommunityView, MemberState,
@@ -32,15 +31,15 @@ impl Invitations<'_> {
         }
     }
 
-    pub(super) fn community_state(self, id: GroupId) -> Result<(InvitationState, Option<Denial>)> {
+    pub(super) fn community_state(self, id: GroupId) -> Result<Progress> {
         let Some(view) = self.community(Some(id.peer()))? else {
-            return Ok((InvitationState::Open, None));
+            return Ok(Progress::of(InvitationState::Open));
         };
         Ok(match view.state {
-            MemberState::Joining => (InvitationState::Waiting, None),
-            MemberState::Refused => (InvitationState::Refused, view.refusal),
-            MemberState::NotAdmitted => (InvitationState::Open, None),
-            MemberState::Member | MemberState::Moderator => (InvitationState::Accepted, None),
+            MemberState::Joining => Progress::of(InvitationState::Waiting),
+            MemberState::Refused => Progress::refused(view.refusal),
+            MemberState::NotAdmitted => Progress::of(InvitationState::Open),
+            MemberState::Member | MemberState::Moderator => Progress::of(InvitationState::Accepted),
             MemberState::Banned => return Err(InvitationError::Community(CommunityError::Banned)),
         })
     }
@@ -101,7 +100,7 @@ impl Invitations<'_> {
             })
         };
         Box::pin(self.0.communities().sync_now(id, is_answered)).await;
-        if let (_, Some(denial)) = self.community_state(id)? {
+        if let Some(denial) = self.community_state(id)?.refusal {
             if is_new {
                 self.write(|_, writer| Ok(membership::forget(writer, id)?))?;
             }
@@ -191,7 +190,7 @@ impl Invitations<'_> {
             lifetime: Some(MAX_LIFETIME),
             ..LinkOptions::to(Some(id))
         };
-        let new = Box::pin(self.create(link, options)).await?;
+        let new = Box::pin(self.create_with(link, options)).await?;
         if new.url == new.link {
             self.revoke_one(&new.id).await?;
             return Err(InvitationError::NoShortLink);

@@ -5,6 +5,7 @@ use ourspace_e2ee::{
     invitation::{Invitation, Ticket},
     link_keys,
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     hash::sha256,
     host::{
@@ -150,10 +151,15 @@ impl Invitations<'_> {
         Ok(self.mirror()?.and_then(|host| host.response.guests))
     }
 
+    /// [Creates](Self::create_with) an invitation to be friends or to a group, with the default options.
+    pub fn create(self, link: &str, group: Option<Peer>) -> Result<NewInvitation> {
+        block_on(self.create_with(link, LinkOptions::to(group)))
+    }
+
     /// Turns the node's invite link into an invitation, and has the user's mirror keep that.
     ///
     /// It blocks its thread, although it is `async`.
-    pub async fn create(self, link: &str, options: LinkOptions) -> Result<NewInvitation> {
+    pub async fn create_with(self, link: &str, options: LinkOptions) -> Result<NewInvitation> {
         let id = self.issue(options, &Form::Web(link))?;
         self.publish(id).await
     }

@@ -75,7 +75,9 @@ impl Invitations<'_> {
         let id = find(&link).map_err(|_| denial)?.ticket.short_secret().id();
         let hosts = client::hosts(&self.0.home().store().read()?)?;
         let has_used = hosts.iter().any(|host| host.code == id)
-            || self.show(&link)?.state != InvitationState::Open;
+            || self
+                .show(&link)
+                .map(|view| view.state != InvitationState::Open || view.refusal.is_some())?;
         has_used.then_some(link).ok_or(denial.into())
     }
 
@@ -149,7 +151,7 @@ impl Invitations<'_> {
         let view = self.show(text)?;
         let invitation = find(text)?;
         let code = own_code(&invitation, text);
-        let is_new = matches!(view.state, InvitationState::Open | InvitationState::Refused);
+        let is_new = view.state == InvitationState::Open;
         if invitation.is_community && is_new && (code.is_some() || !IN_BROWSER) {
             let takes_place = takes_place && view.place.is_some();
             Box::pin(self.join_community(&invitation, text, takes_place)).await?;
@@ -157,7 +159,7 @@ impl Invitations<'_> {
         }
         if IN_BROWSER && !self.0.hosts().has_active()? && (code.is_none() || !is_new) {
             match guest_code(text) {
-                _ if view.state == InvitationState::Approval => {}
+                _ if view.awaits_approval => {}
                 Some(code) => self.0.hosts().add_as_guest(code, false).await?,
                 None => return Err(InvitationError::NeedsMirror),
             }
@@ -183,7 +185,7 @@ impl Invitations<'_> {
     /// Accepts the invitation in a long form without waiting for anyone. The running node does the rest.
     pub fn accept(self, text: &str) -> Result<InvitationView> {
         let view = self.show(text)?;
-        if !matches!(view.state, InvitationState::Open | InvitationState::Refused) {
+        if view.state != InvitationState::Open {
             return Ok(view);
         }
         let invitation = find(text)?;

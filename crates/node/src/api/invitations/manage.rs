@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     host::invitation::{Denial, LinkId},
@@ -204,10 +205,15 @@ impl Invitations<'_> {
         self.revoke_links(&[link]).await
     }
 
+    /// Like [`Self::revoke_all`], for a caller that is not `async`.
+    pub fn revoke(self, group: Option<Peer>) -> Result<()> {
+        block_on(self.revoke_all(group)).map(drop)
+    }
+
     /// Revokes all invitations to be friends, or all links of a group. Returns what [`Self::revoke_one`] does.
     ///
     /// It blocks its thread, although it is `async`.
-    pub async fn revoke(self, group: Option<Peer>) -> Result<bool> {
+    pub async fn revoke_all(self, group: Option<Peer>) -> Result<bool> {
         if self.moderated(group)?.is_none() {
             group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
         }

@@ -158,8 +158,10 @@ pub struct InvitationView {
     pub group_name: Option<String>,
     /// How far it has come.
     pub state: InvitationState,
-    /// Why it was refused.
+    /// Why it was refused. It is then `open` again.
     pub refusal: Option<Denial>,
+    /// Whether it is `waiting` for the inviter or an admin to approve the user.
+    pub awaits_approval: bool,
     /// Whether the user's acceptance has yet to leave this device.
     pub unsent: bool,
     /// The inviter's mirror, if the invitation has a guest code and none of this device's mirrors works.
@@ -180,10 +182,30 @@ pub enum InvitationState {
     Used,
     /// The user is their friend, or in the group.
     Accepted,
-    /// The inviter or an admin has yet to approve the user.
-    Approval,
-    /// It does not admit the user.
-    Refused,
+}
+
+/// An [`InvitationState`] with the fields of the view that qualify it.
+struct Progress {
+    state: InvitationState,
+    refusal: Option<Denial>,
+    awaits_approval: bool,
+}
+
+impl Progress {
+    fn of(state: InvitationState) -> Self {
+        Self {
+            state,
+            refusal: None,
+            awaits_approval: false,
+        }
+    }
+
+    fn refused(refusal: Option<Denial>) -> Self {
+        Self {
+            refusal,
+            ..Self::of(InvitationState::Open)
+        }
+    }
 }
 
 /// The handle from [`Node::invitations`]. Methods fail with an [`InvitationError`]. Those that change something
@@ -241,8 +263,15 @@ impl Invitations<'_> {
         if account == self.0.account() {
             return Err(InvitationError::Own);
         }
-        let (state, refusal) = self.state(&invitation)?;
-        if state == InvitationState::Open && invitation.ticket.expires() < self.0.safe_time() {
+        let Progress {
+            state,
+            refusal,
+            awaits_approval,
+        } = self.progress(&invitation)?;
+        if state == InvitationState::Open
+            && refusal.is_none()
+            && invitation.ticket.expires() < self.0.safe_time()
+        {
             return Err(InvitationError::Expired);
         }
         let reader = self.0.home().store().read()?;
@@ -255,14 +284,12 @@ impl Invitations<'_> {
         let known = Some(read::name(&reader, account)?).filter(|name| !name.is_empty());
         // A request is encrypted to the inviter's devices, which only their record names.
         let unsent = state == InvitationState::Waiting
+            && !awaits_approval
             && (invitation.is_community
                 || reader.heads(account)?.newest().is_none()
                 || reader.notice_recipients()?.contains(&(account, true)));
         let hosts = self.0.hosts();
-        let is_answered = matches!(
-            state,
-            InvitationState::Waiting | InvitationState::Used | InvitationState::Accepted
-        );
+        let is_answered = state != InvitationState::Open && !awaits_approval;
         let code = guest_code(text).and_then(|code| code.parse::<PairingCode>().ok());
         let place = join::own_code(&invitation, text).filter(|_| !is_answered);
         let (group, group_name) = invitation.group.map(|(id, name)| (id.peer(), name)).unzip();
@@ -274,6 +301,7 @@ impl Invitations<'_> {
             group_name,
             state,
             refusal,
+            awaits_approval,
             unsent,
             mirror: code.map_or(Ok(None), |code| hosts.offer(&code, is_answered))?,
             place: place.map_or(Ok(None), |code| hosts.place(&code))?,
@@ -292,11 +320,7 @@ impl Invitations<'_> {
             .documents::<AcceptedLink>()?;
         let shown = all.into_iter().filter_map(|one| {
             let view = self.show(&one.link).ok()?;
-            matches!(
-                view.state,
-                InvitationState::Approval | InvitationState::Refused
-            )
-            .then_some((one.link, view))
+            (view.awaits_approval || view.refusal.is_some()).then_some((one.link, view))
         });
         Ok(shown.collect())
     }
@@ -310,8 +334,8 @@ impl Invitations<'_> {
         })
     }
 
-    fn state(self, invitation: &Invitation) -> Result<(InvitationState, Option<Denial>)> {
-        use InvitationState::{Accepted, Approval, Open, Refused, Used, Waiting};
+    fn progress(self, invitation: &Invitation) -> Result<Progress> {
+        use InvitationState::{Accepted, Open, Used, Waiting};
         if let Some((id, _)) = invitation
             .group
             .as_ref()
@@ -350,9 +374,12 @@ impl Invitations<'_> {
             }
         };
         Ok(match state {
-            Open | Waiting if denial.is_some() => (Refused, denial),
-            Open | Waiting if awaits_approval => (Approval, None),
-            state => (state, None),
+            Open | Waiting if denial.is_some() => Progress::refused(denial),
+            Open | Waiting if awaits_approval => Progress {
+                awaits_approval,
+                ..Progress::of(Waiting)
+            },
+            state => Progress::of(state),
         })
     }
 

@@ -191,7 +191,7 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
             let (is_closed, text) = match id {
                 Some(id) => (block_on(invitations.revoke_one(id))?, "revoked the link"),
                 None if group.is_some() => (
-                    block_on(invitations.revoke(group))?,
+                    block_on(invitations.revoke_all(group))?,
                     if community.is_some() {
                         "revoked the community's links"
                     } else {
@@ -199,7 +199,7 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
                     },
                 ),
                 None => (
-                    block_on(invitations.revoke(None))?,
+                    block_on(invitations.revoke_all(None))?,
                     "revoked your invitations to be friends; for a group's links, add --group",
                 ),
             };
@@ -314,7 +314,7 @@ fn create(
     }
     let network = control::network(&context.home)?;
     let link = invite_link::of(node.account(), &network).to_string();
-    let new = block_on(invitations.create(&link, options))?;
+    let new = block_on(invitations.create_with(&link, options))?;
     let picture = qr::show(&new.url, arguments.qr.as_deref())?;
     let text = match group {
         Some(_) => new.url.clone(),
@@ -416,7 +416,11 @@ fn show(context: &Context, view: &InvitationView) -> Result<(), Failure> {
             format!("join {}", harmless(name))
         });
     let state = match view.state {
-        InvitationState::Open => "accept it with `ourspace invite accept`",
+        InvitationState::Open => &view.refusal.map_or_else(
+            || "accept it with `ourspace invite accept`".to_owned(),
+            |one| one.to_string(),
+        ),
+        InvitationState::Waiting if view.awaits_approval => "your request is waiting for approval",
         InvitationState::Waiting if launch::link(&context.home).is_none() => {
             "your answer is saved, and is sent once your node runs: start it with `ourspace run`"
         }
@@ -424,8 +428,6 @@ fn show(context: &Context, view: &InvitationView) -> Result<(), Failure> {
             "your answer is saved, but has not left yet; keep your node running until theirs has answered"
         }
         InvitationState::Waiting => "accepted; keep your node running until theirs has answered",
-        InvitationState::Approval => "your request is waiting for approval",
-        InvitationState::Refused => &view.refusal.map(|one| one.to_string()).unwrap_or_default(),
         InvitationState::Used => {
             "it was already used or arrived too late, so they have to accept your friend request"
         }

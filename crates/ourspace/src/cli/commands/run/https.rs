@@ -35,7 +35,7 @@ pub(super) struct Https {
     proxy_port: Option<u16>,
     /// The address or network of that proxy, if it is not on this computer (repeatable)
     #[arg(long = "proxy-address", value_name = "IP", value_parser = network, value_delimiter = ',', requires = "proxy_port")]
-    proxies: Vec<IpNet>,
+    pub(super) proxies: Vec<IpNet>,
     /// Offer visitors the OurSpace packages in this folder
     #[arg(long, value_name = "DIR", requires = "domain")]
     downloads: Option<PathBuf>,
@@ -78,7 +78,6 @@ impl Https {
             files: self.tls_cert.clone().zip(self.tls_key.clone()),
             acme_url: self.acme_url.clone(),
             proxy_port: self.proxy_port,
-            proxies: self.proxies.clone(),
             downloads: self.downloads.clone(),
             app_domain,
             app_dir: self.app_dir.clone(),

@@ -85,6 +85,7 @@ impl Arguments {
         options.external_url = self.external_url.clone();
         options.new_link = self.new_link && previous_port.is_none();
         options.https = self.https.options()?;
+        options.proxies.clone_from(&self.https.proxies);
         options.tox = !self.no_tox;
         options.tox_nodes = self.tox_nodes.clone();
         options
