@@ -1,6 +1,8 @@
 //! The entries of communities, and the state that they give.
 
-use ourspace_e2ee::community::{Community, Content, Entry, FOUNDER};
+use ourspace_e2ee::community::{
+    Body, Community, Content, Entry, FOUNDER, PublicKey, parse_plaintext,
+};
 use ourspace_protocol::account::Account;
 
 const AUTHOR: Account = Account([1; 20]);
@@ -17,6 +19,19 @@ pub fn decode(bytes: &[u8]) {
         let json = serde_json::to_vec(&content).unwrap_or_default();
         assert_eq!(Content::parse(&json, AUTHOR), Ok(content));
     }
+    // A setting is no member key.
+    let outer = [
+        Body::Setting {},
+        Body::MemberKey {
+            key: PublicKey([0; 32]),
+            withdrawn: false,
+        },
+    ];
+    assert!(
+        outer
+            .iter()
+            .any(|outer| parse_plaintext(bytes, outer).is_err())
+    );
     let entries: Vec<Entry> = serde_json::from_slice(bytes).unwrap_or_default();
     let id = entries.first().map(|one| one.content.community);
     if let Some(state) = id.and_then(|id| Community::of(id, &entries)) {

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 import chats
+import community_keys
 import items
 import links
 import sources
@@ -24,6 +25,7 @@ from encryption import (
     Parser,
     account_bytes,
     array,
+    encoded,
     fields,
     parse_json,
     refuse,
@@ -57,7 +59,12 @@ ITEM_ID = checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one))
 PEER = checked(sources.string, lambda peer: re.fullmatch(links.ID, peer))
 CHAT = fields({"name": parse_name, "link": lambda link: items.line(link, 1500)})
 BODY = tagged(
-    {"link": chats.OPTIONAL_KEYS["link"]},
+    {
+        "link": chats.OPTIONAL_KEYS["link"],
+        "create": {"psk": ID},
+        "sealed_item": {"files": at_most(104, chats.CID)},
+        "member_key": {"withdrawn": chats.FLAG},
+    },
     create={"salt": ID},
     appoint={"account": ACCOUNT},
     dismiss={"appointment": ID, "keep": IDS},
@@ -84,10 +91,35 @@ BODY = tagged(
     revoke_devices={"devices": ACCOUNTS, "keep": IDS},
     holder={"peer": PEER, "addresses": array(text(1, 400))},
     use={"tag": ID},
+    rotate={},
+    slots={"key": ID, "slots": checked(blob(300 * 88), lambda slots: len(unbase64(slots)) % 88 == 0)},
+    setting={},
+    sealed_item={
+        "item": ITEM_ID,
+        "kind": one_of("post", "reply", "quote", "like", "vote"),
+        "date": TIME,
+        "written": TIME,
+    },
+    member_key={"key": encoded(32)},
 )
+WRAPPED = encoded(48)
+PARENT = pair(ID, lambda wrapped: wrapped if wrapped is None else WRAPPED(wrapped))
+# The keys of an entry in a private community, and the types that can have each (19.10).
+PRIVATE_KEYS = {
+    "new_key": fields({"check": ID, "parents": at_most(64, PARENT)}),
+    "access": fields({"key": encoded(32), "psk": WRAPPED, "after": at_most(64, ID)}),
+    "sealed": fields({"keys": checked(at_most(64, ID), len), "salt": ID, "data": encoded()}),
+}
+VALID_ON = {
+    "new_key": ("ban", "dismiss", "rotate"),
+    "access": ("link",),
+    "sealed": ("sealed_item", "setting", "member_key"),
+}
+PLAINTEXT = fields({}, name=parse_name, body=BODY)
 CONTENT = fields(
     {"community": GROUP_ID, "body": BODY},
     **{"under": ID, "pass": PASS, "salt": ID, "name": parse_name, "round": U32},
+    **PRIVATE_KEYS,
 )
 
 
@@ -97,15 +129,20 @@ def verify(payload: str) -> Json:
     grant, data, date = chats.read_signed(body, label, lambda data: demand(len(data) <= 40_000))
     content, author = parse_json(data, CONTENT), account_bytes(grant["account"])
     if content["body"]["type"] == "create":
-        founded = b"ourspace/community/1" + author + unbase64(content["body"]["salt"])
+        psk = unbase64(content["body"].get("psk", ""))
+        label = b"ourspace/private-community/1" if psk else b"ourspace/community/1"
+        founded = label + author + unbase64(content["body"]["salt"]) + psk
         refuse("content", base64_of(hashlib.sha256(founded).digest()) != content["community"])
     if content["body"]["type"] == "holder":
         refuse("content", not chats.has_own_addresses(content["body"]))
+    for key in VALID_ON.keys() & content.keys():
+        refuse("content", content["body"]["type"] not in VALID_ON[key])
     if "pass" in content:
         chats.check_pass(content["pass"], content["community"], author, 0)
     signed = author + account_bytes(grant["device"]) + u64(grant["epoch"]) + u64(date) + data
     return {
         **content["body"],
+        **{key: content.get(key) for key in PRIVATE_KEYS},
         "id": base64_of(hashlib.sha256(signed).digest()[:16]),
         "author": grant["account"],
         "device": grant["device"],
@@ -240,7 +277,7 @@ class Community:
             or entry["id"] not in self.bans.get(author, {entry["id"]})
         ):
             return "refused"
-        if entry["type"] == "member":
+        if entry["type"] in ("member", "member_key"):
             return "shown"
         item = entry["item"]
         modes = [one["mode"] for one in self.decisions("posting") if one["from"] <= item["date"]]
@@ -283,11 +320,41 @@ def read_entry(given: Json) -> Json:
     return {key: entry[key] for key in ("id", "author", "epoch")}
 
 
-def read_community(given: Json) -> Json:
+def state_of(given: Json) -> Community:
     distinct = {one["id"]: one for one in map(verify, given["entries"])}
     entries = [one for one in distinct.values() if one["community"] == given["id"]]
     entries.sort(key=lambda one: (one["round"], unbase64(one["id"])))
-    state = Community(of_type(entries, "create")[0]["author"], entries)
+    create = of_type(entries, "create")[0]
+    entries = [one for one in entries if community_keys.fits(one, is_private="psk" in create)]
+    return Community(create["author"], entries)
+
+
+def read_private_community(given: Json) -> Json:
+    """What someone reads who has some secrets, the first of which is a link's (19.10)."""
+    state = state_of(given)
+    decisions = [one for one in state.entries if state.authorizes(one)]
+    graph = community_keys.Graph(state.entries, decisions)
+    keys = graph.learn([bytes.fromhex(secret) for secret in given["secrets"]])
+    state.links = {key: one for key, one in state.links.items() if not graph.predates_a_ban(one)}
+    for entry in of_type(state.entries, "setting") + of_type(state.entries, "sealed_item"):
+        plaintext = community_keys.decrypt(entry, keys)
+        body = parse_json(plaintext, PLAINTEXT).get("body") if plaintext else None
+        if body and community_keys.matches(entry, body):
+            entry.update(body)
+    names = ["", *(one["name"] for one in state.decisions("name"))]
+    published = [one for one in state.accepted("member_key") if one["author"] not in state.bans]
+    members = community_keys.key_holders(published).union(state.moderators)
+    return {
+        "name": names[-1],
+        "heads": sorted(graph.heads, key=unbase64),
+        "links": sorted(state.links, key=account_bytes),
+        "members": sorted(members, key=account_bytes),
+        "texts": sorted(one["item"]["text"] for one in state.items("shown")),
+    }
+
+
+def read_community(given: Json) -> Json:
+    state = state_of(given)
     names = ["", *(one["name"] for one in state.decisions("name"))]
     return {
         "name": names[-1],
@@ -302,7 +369,11 @@ def read_community(given: Json) -> Json:
 
 def judge(given: Json) -> tuple[str, Json | None]:
     """The verdict on a vector's `input`, and the decoded value if it is valid."""
-    read = {"entry": read_entry, "community": read_community}[given["kind"]]
+    read = {
+        "entry": read_entry,
+        "community": read_community,
+        "private community": read_private_community,
+    }[given["kind"]]
     try:
         return "valid", read(given)
     except Refused as refused:

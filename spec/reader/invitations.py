@@ -15,7 +15,7 @@ from verdicts import Refused
 
 
 def read_invitation(given: Json) -> Json:
-    """An invitation link (16.10), as the device with the given ticket key reads it."""
+    """An invitation link (16.10, 19.8), as the device with the given ticket key reads it."""
     with failing_as("format"):
         account, rest = given["text"].split("?invite=")
         token, _, peers = rest.partition("&")
@@ -26,11 +26,13 @@ def read_invitation(given: Json) -> Json:
             raise ValueError("checksum")
         name, group = payload[25 : 25 + payload[24]], payload[25 + payload[24] :]
         tag = hmac.digest(bytes.fromhex(given["key"]), payload[:10], "sha256")[:14]
+        kind = {b"\xff": "public", b"\xfe": "private"}.get(group[32:33])
         return {
+            **({"community": kind} if kind else {}),
             "name": name.decode(),
             "expires": int.from_bytes(payload[:4], "big") * 60_000,
             "own": hmac.compare_digest(tag, payload[10:24]),
-            "group": [group[:32].hex(), group[32:].decode()] if group else None,
+            "group": [group[:32].hex(), group[33 if kind else 32 :].decode()] if group else None,
         }
 
 

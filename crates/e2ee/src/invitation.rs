@@ -17,6 +17,7 @@ const MINUTE: Millis = 60_000;
 const MAX_INVITER: usize = 60;
 /// Precedes the name of a community. It is not UTF-8, so release 0.4.0 does not take the link for a group's.
 const COMMUNITY: u8 = 0xff;
+const PRIVATE_COMMUNITY: u8 = 0xfe;
 /// The longest link that is put together from wrapped lines.
 const MAX_BYTES: usize = 2_048;
 
@@ -78,6 +79,8 @@ pub struct Invitation {
     pub group: Option<(GroupId, String)>,
     /// Whether `group` is a community.
     pub is_community: bool,
+    /// Whether that is a private one.
+    pub is_private: bool,
 }
 
 impl Invitation {
@@ -125,9 +128,11 @@ impl Invitation {
         let (length, rest) = rest.split_first()?;
         let (name, rest) = rest.split_at_checked(usize::from(*length))?;
         let line = |bytes, limit| clean::line(str::from_utf8(bytes).ok()?, limit);
-        let is_community = rest.get(size_of::<GroupId>()) == Some(&COMMUNITY);
+        let marker = rest.get(size_of::<GroupId>()).copied();
         let group = match rest.split_first_chunk() {
-            Some((id, [COMMUNITY, name @ ..])) => Some((GroupId(*id), line(name, MAX_NAME)?)),
+            Some((id, [COMMUNITY | PRIVATE_COMMUNITY, name @ ..])) => {
+                Some((GroupId(*id), line(name, MAX_NAME)?))
+            }
             Some((id, name)) => Some((GroupId(*id), line(name, MAX_NAME)?)),
             None if rest.is_empty() => None,
             None => return None,
@@ -137,7 +142,8 @@ impl Invitation {
             name: line(name, MAX_INVITER).unwrap_or_default(),
             ticket: Ticket(*ticket),
             group,
-            is_community,
+            is_community: matches!(marker, Some(COMMUNITY | PRIVATE_COMMUNITY)),
+            is_private: marker == Some(PRIVATE_COMMUNITY),
         })
     }
 
@@ -150,7 +156,12 @@ impl Invitation {
         bytes.extend(name.bytes());
         if let Some((id, name)) = &self.group {
             bytes.extend(id.0);
-            bytes.extend(self.is_community.then_some(COMMUNITY));
+            let marker = if self.is_private {
+                PRIVATE_COMMUNITY
+            } else {
+                COMMUNITY
+            };
+            bytes.extend(self.is_community.then_some(marker));
             bytes.extend(name.bytes());
         }
         bytes.extend(checksum(&link, &bytes));
@@ -178,9 +189,15 @@ mod tests {
     fn a_wrapped_invitation_is_found_and_a_shortened_one_is_not() {
         let peer = format!("/ip4/192.0.2.1/tcp/4011/p2p/{}", "a".repeat(52));
         let choir = Some((GroupId([3; 32]), "Chœur".to_owned()));
-        for (group, is_community) in [(None, false), (choir.clone(), false), (choir, true)] {
+        for (group, is_community, is_private) in [
+            (None, false, false),
+            (choir.clone(), false, false),
+            (choir.clone(), true, false),
+            (choir, true, true),
+        ] {
             let invitation = Invitation {
                 is_community,
+                is_private,
                 link: Link::new(Account([1; 20]), [peer.as_str(); 2]),
                 name: "Zoë".to_owned(),
                 ticket: Ticket::new(&[2; 32], 5 * MINUTE, [4; 6]),

@@ -35,6 +35,11 @@ impl Ticket {
     pub fn link_key(self) -> Key {
         Key(derive("sign", self.as_bytes()))
     }
+
+    /// The secret with which the link's users get the keys of a private community.
+    pub fn community_secret(self) -> Key {
+        Key(derive("community", self.as_bytes()))
+    }
 }
 
 /// The secret in a short link's fragment. Its mirror never learns it.

@@ -26,7 +26,7 @@ fn post(number: u8, date: u64) -> Body {
 }
 
 /// A vector's name, its verdict and its entry.
-type Case = (&'static str, &'static str, Draft);
+pub(crate) type Case = (&'static str, &'static str, Draft);
 
 fn contents(cast: &Cast) -> Vec<Case> {
     let with_pass = |holder| {
@@ -66,15 +66,17 @@ fn contents(cast: &Cast) -> Vec<Case> {
         )
     };
     vec![
-        (
-            "creation",
-            "valid",
-            cast.draft(0, Body::Create { salt: SALT }),
-        ),
+        ("creation", "valid", cast.creation()),
         (
             "creation of another's community",
             "content",
-            cast.draft(1, Body::Create { salt: SALT }),
+            cast.draft(
+                1,
+                Body::Create {
+                    salt: SALT,
+                    psk: None,
+                },
+            ),
         ),
         ("post with a pass", "valid", with_pass(1)),
         ("post with another's pass", "content", with_pass(2)),
@@ -146,7 +148,7 @@ fn entrances(cast: &Cast) -> Vec<Case> {
     ]
 }
 
-fn entry_vector(case: &Case) -> Value {
+pub(crate) fn entry_vector(case: &Case) -> Value {
     let (name, verdict, draft) = case;
     let payload = draft.sign();
     let result = Entry::verify(&payload)
@@ -206,7 +208,7 @@ struct Story<'a> {
 
 impl<'a> Story<'a> {
     fn new(cast: &'a Cast) -> Self {
-        let payloads = vec![cast.draft(0, Body::Create { salt: SALT }).sign()];
+        let payloads = vec![cast.creation().sign()];
         Self { cast, payloads }
     }
 
@@ -394,6 +396,7 @@ fn the_published_vectors_are_current() {
     let mut all = Vec::from_iter(cases.iter().map(entry_vector));
     all.extend([succession(cast), membership(cast), theft(cast)]);
     all.extend((0..2).map(|seed| random_history(cast, seed)));
+    all.extend(crate::private_communities::vectors());
     let lines = Vec::from_iter(all.iter().map(Value::to_string));
     let made = format!("[\n{}\n]\n", lines.join(",\n"));
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../spec/vectors/communities.json");

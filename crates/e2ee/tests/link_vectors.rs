@@ -30,23 +30,29 @@ pub(crate) fn add(all: &mut Vec<Value>) {
 fn invitations(all: &mut Vec<Value>) {
     let key = [2; 32];
     let peer = format!("/ip4/192.0.2.1/tcp/4011/p2p/{}", "a".repeat(52));
-    let link = |key, group| {
+    let invitation = |key, group| Invitation {
+        is_community: false,
+        is_private: false,
+        link: Link::new(person("ada").account, [peer.as_str()]),
+        name: "Zoë".to_owned(),
+        ticket: Ticket::new(&key, NOW, [4; 6]),
+        group,
+    };
+    let link = |key, group| invitation(key, group).encode();
+    let choir = Some((GroupId([3; 32]), "Choir".to_owned()));
+    let community = |is_private| {
         Invitation {
-            is_community: false,
-            link: Link::new(person("ada").account, [peer.as_str()]),
-            name: "Zoë".to_owned(),
-            ticket: Ticket::new(&key, NOW, [4; 6]),
-            group,
+            is_community: true,
+            is_private,
+            ..invitation(key, choir.clone())
         }
         .encode()
     };
     for (name, verdict, text) in [
         ("invitation", "valid", link(key, None)),
-        (
-            "group link",
-            "valid",
-            link(key, Some((GroupId([3; 32]), "Choir".to_owned()))),
-        ),
+        ("group link", "valid", link(key, choir.clone())),
+        ("community link", "valid", community(false)),
+        ("private community link", "valid", community(true)),
         ("invitation by another device", "valid", link([3; 32], None)),
         (
             "invitation without its end",
@@ -55,12 +61,16 @@ fn invitations(all: &mut Vec<Value>) {
         ),
     ] {
         let found = Invitation::find(&text).map(|one| {
-            json!({
+            let mut decoded = json!({
                 "name": one.name,
                 "expires": one.ticket.expires(),
                 "own": one.ticket.is_issued_with(&key),
                 "group": one.group.map(|(id, name)| json!([Hex(id.0.to_vec()), name])),
-            })
+            });
+            if one.is_community {
+                decoded["community"] = json!(if one.is_private { "private" } else { "public" });
+            }
+            decoded
         });
         let input = json!({ "kind": "invitation", "text": text, "key": Hex(key.to_vec()) });
         all.push(vector(name, verdict, &input, found.ok_or(Invalid::Format)));

@@ -11,6 +11,7 @@ mod formats;
 mod judge;
 mod link_vectors;
 mod peers_hpke;
+mod private_communities;
 mod recovery_vectors;
 mod rosters;
 mod samples;

@@ -63,13 +63,13 @@ fn the_python_reader_derives_the_same_contact_keys() {
 #[test]
 fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
     let report = python(&["reader/chats.py", "vectors/chats.json"]);
-    assert_eq!(report.trim(), "55 vectors agree");
+    assert_eq!(report.trim(), "57 vectors agree");
 }
 
 #[test]
 fn the_python_reader_agrees_on_communities() {
     let report = python(&["reader/communities.py", "vectors/communities.json"]);
-    assert_eq!(report.trim(), "25 vectors agree");
+    assert_eq!(report.trim(), "35 vectors agree");
 
     let cast = ourspace_testkit::communities::Cast::default();
     let histories = (2..42).map(|seed| crate::community_vectors::random_history(&cast, seed));

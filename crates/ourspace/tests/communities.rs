@@ -83,7 +83,7 @@ pub(crate) fn go_offline(node: &mut Node, id: &str) {
     node.kill();
 }
 
-fn members(node: &Node, id: &str) -> Vec<String> {
+pub(crate) fn members(node: &Node, id: &str) -> Vec<String> {
     let all = node.shell.json(&["community", "members", id]);
     schema::holds("community-members", &all);
     list(&all)
@@ -93,7 +93,7 @@ fn members(node: &Node, id: &str) -> Vec<String> {
 }
 
 /// Whether any file below a folder contains some bytes.
-fn contains(folder: &Path, bytes: &[u8]) -> bool {
+pub(crate) fn contains(folder: &Path, bytes: &[u8]) -> bool {
     fs::read_dir(folder).unwrap().any(|entry| {
         let path = entry.unwrap().path();
         match path.is_dir() {

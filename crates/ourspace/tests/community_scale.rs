@@ -7,27 +7,23 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_e2ee::{
-    community::{Body, Content},
-    group::Pass,
-    invitation::Invitation,
-};
+use ourspace_e2ee::{community::Entry, invitation::Invitation};
 use ourspace_node::{
     Home,
     api::{self, Daemon},
 };
 use ourspace_protocol::{
-    feed::model::{Item, ItemId},
     host::{Blob, call::Reply, community::Action},
     time::Millis,
 };
-use ourspace_testkit::signing::{TestKey, grant, sign_grant};
+use ourspace_testkit::crowd::Crowd;
 use ourspace_wallet::SecretKey;
 use serde_json::{Value, json};
 
 use crate::{
     chain::{list, text},
     communities::{community, found, go_offline, join, post},
+    community_private,
     hosting::mirror,
     links::{create, member_of, person},
     nodes::{Node, until, within},
@@ -44,37 +40,25 @@ impl Daemon for Clock {
 /// Stores posts of many members, one a minute until now, on a mirror that is stopped.
 fn fill(mirror: &Node, link: &Value, members: usize, posts: usize) {
     let invitation = Invitation::find(text(link)).unwrap();
-    let id = invitation.group.unwrap().0;
+    let id = invitation.group.as_ref().unwrap().0;
     let link_key = SecretKey::from_bytes(&invitation.ticket.link_key().0).unwrap();
     let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap();
     let home = Arc::new(Home::open(&mirror.shell.home()).unwrap());
     let node = api::Node::new(home, Arc::new(Clock(now))).unwrap();
-    let authors = Vec::from_iter((0..members).map(|number| {
-        let [wallet, device] =
-            ["wallet", "device"].map(|key| TestKey::named(&format!("{key} {number}")));
-        let pass = Pass::new(&link_key, id, wallet.address(), 0).unwrap();
-        (sign_grant(grant(&wallet, &device), &wallet), device, pass)
-    }));
-    let entry = |number: usize| {
-        let (grant, device, pass) = &authors[number % members];
-        let date = now - 60_000 * (posts - number) as u64;
-        let item = ItemId(*(number as u128).to_le_bytes().first_chunk().unwrap());
-        let item = Box::new(Item::new(
-            item,
-            date,
-            format!("Post {number} is about the next rehearsal and who brings what"),
-        ));
-        let content = Content {
-            pass: Some(*pass),
-            name: Some(format!("Member {}", number % members)),
-            ..Content::new(id, Body::Item { item })
-        };
-        Blob(content.sign(date, grant, device).unwrap())
+    let call = |action| match serde_json::from_slice(&node.communities().serve("", id.0, &action))
+        .unwrap()
+    {
+        Reply::Community(response) if response.rejection.is_none() => response.entries,
+        reply => panic!("{reply:?}"),
     };
-    for start in (0..posts).step_by(200) {
-        let page = Action::Put((start..posts.min(start + 200)).map(entry).collect());
-        let reply = serde_json::from_slice(&node.communities().serve("", id.0, &page)).unwrap();
-        assert!(matches!(reply, Reply::Community(response) if response.rejection.is_none()));
+    let state = call(Action::Log {
+        after: 0,
+        only_state: true,
+    });
+    let state = Vec::from_iter(state.iter().map(|one| Entry::verify(&one.0).unwrap()));
+    let crowd = Crowd::new(&invitation, &link_key, &state, members);
+    for page in Vec::from_iter(crowd.history(posts, now).map(Blob)).chunks(200) {
+        call(Action::Put(page.to_vec()));
     }
 }
 
@@ -85,7 +69,7 @@ fn newest(node: &Node, id: &str) -> Value {
 }
 
 /// A newcomer gets the newest posts first and then all of them, and a new post still arrives.
-fn grow(members: usize, posts: usize) {
+fn grow(found: fn(&Node) -> String, members: usize, posts: usize) {
     let mut mirror = mirror();
     let port = mirror.listen.split('/').nth(4).unwrap();
     mirror.shell.run_options.push(format!("--node-port={port}"));
@@ -113,9 +97,11 @@ fn grow(members: usize, posts: usize) {
         community(&bob, &["show", id])["has_history"] == true
     });
     lap("history");
+    let is_private = community(&bob, &["show", id])["private"] == true;
+    // A private community also lists a member who has not posted.
     assert_eq!(
         list(&bob.shell.json(&["community", "members", id])).len(),
-        members + 1
+        members + 1 + usize::from(is_private)
     );
     lap("members");
     assert_eq!(
@@ -128,14 +114,33 @@ fn grow(members: usize, posts: usize) {
     post(&cy, id, "New");
     until("the new post", || newest(&bob, id) == json!("New"));
     lap("a new post");
+    ada.start();
+    within(Duration::from_mins(10), "the moderator's history", || {
+        list(&ada.shell.json(&["community", "members", id])).len()
+            >= members + 2 + usize::from(is_private)
+            && newest(&ada, id) == json!("New")
+    });
+    lap("the moderator's return");
+    community(&ada, &["ban", id, &cy.account]);
+    lap("a ban");
+    post(&ada, id, "After the ban");
+    until("the post after the ban", || {
+        newest(&bob, id) == json!("After the ban")
+    });
+    lap("a post after it");
 }
 
 #[test]
 fn a_newcomer_reads_2_000_posts_of_200_members() {
-    grow(200, 2_000);
+    grow(found, 200, 2_000);
+}
+
+#[test]
+fn a_ban_in_a_private_community_gives_2_000_members_a_new_key() {
+    grow(community_private::found, 2_000, 2_000);
 }
 
 #[test]
 fn a_newcomer_reads_100_000_posts_of_2_000_members() {
-    grow(2_000, 100_000);
+    grow(found, 2_000, 100_000);
 }

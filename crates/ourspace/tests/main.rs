@@ -48,6 +48,7 @@ mod cli_write;
 mod club;
 mod communities;
 mod community_limits;
+mod community_private;
 mod community_scale;
 mod community_web;
 mod compat_nodes;

@@ -6,6 +6,7 @@ use ourspace_e2ee::{
     chat::MessageId,
     community::{
         Body, Community, Content, Entry, FOUNDER, Posting, Presence, community_id, member_tag,
+        private_community_id,
     },
     group::{GroupId, LinkTerms, Pass},
 };
@@ -31,6 +32,7 @@ pub struct Cast {
     pub id: GroupId,
     /// The people's accounts.
     pub accounts: Vec<Account>,
+    psk: Option<MessageId>,
     /// Each account has two devices.
     devices: Vec<[Account; 2]>,
     /// The passes of each account for each of three links.
@@ -75,8 +77,19 @@ impl Draft {
 
 impl Default for Cast {
     fn default() -> Self {
+        Self::new(None)
+    }
+}
+
+impl Cast {
+    /// With the check value of a pre-shared key, the community is private.
+    #[must_use]
+    pub fn new(psk: Option<MessageId>) -> Self {
         let accounts = Vec::from_iter((0..PEOPLE).map(|person| wallet(person).address()));
-        let id = community_id(accounts[0], SALT);
+        let id = match psk {
+            Some(psk) => private_community_id(accounts[0], SALT, psk),
+            None => community_id(accounts[0], SALT),
+        };
         let pass = |account, link| Pass::new(&TestKey::named(link), id, account, 0).unwrap();
         Self {
             id,
@@ -88,11 +101,22 @@ impl Default for Cast {
                 .map(|account| ["a", "b", "c"].map(|link| pass(*account, link)))
                 .collect(),
             accounts,
+            psk,
         }
     }
-}
 
-impl Cast {
+    /// The founder's first entry.
+    #[must_use]
+    pub fn creation(&self) -> Draft {
+        self.draft(
+            0,
+            Body::Create {
+                salt: SALT,
+                psk: self.psk,
+            },
+        )
+    }
+
     /// An entry of a person's first device, dated now.
     #[must_use]
     pub fn draft(&self, person: usize, body: Body) -> Draft {
@@ -237,7 +261,7 @@ impl Cast {
         length: usize,
         mut finish: impl FnMut(&Draft, &mut Random) -> Entry,
     ) -> Vec<Entry> {
-        let mut log = vec![finish(&self.draft(0, Body::Create { salt: SALT }), random)];
+        let mut log = vec![finish(&self.creation(), random)];
         while log.len() < length {
             let seen = log.len() - random.below(log.len().min(10));
             let person = random.below(PEOPLE + 2).saturating_sub(2);

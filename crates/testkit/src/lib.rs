@@ -3,6 +3,7 @@
 
 pub mod client;
 pub mod communities;
+pub mod crowd;
 pub mod everyday;
 pub mod internet;
 pub mod keyring;

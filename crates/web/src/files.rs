@@ -18,12 +18,12 @@ use axum::http::{
     header::{CACHE_CONTROL, CONTENT_DISPOSITION},
 };
 use ourspace_node::{
-    api::{EncryptedFile, Node},
+    api::{EncryptedFile, KeptFile, Node},
     foreign::{Network, RemoteFile},
     messages::OpenFile,
     people::friends::DecryptingStream,
 };
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, dag::Cid, feed::check::forms};
 
 /// Answers with a media file of an account, or with a range of it. Files of friends-only posts are
 /// found only if `private`.
@@ -54,9 +54,12 @@ pub async fn give(
     let found = match found.await {
         Ok(Ok((_, Some(file), path))) => return decrypted(node, file, path, request).await,
         Ok(Ok((Found::Nothing | Found::Coming(..), None, path)))
-            if private && node.communities().names_file(&path) =>
+            if private
+                && let Some(cid) = cid_at(&path)
+                && node.communities().names_file(cid) =>
         {
-            return of_community(node, path, request).await;
+            let content = of_community(node, cid).await.map(Content::Kept);
+            return uncached(content, cid, path, request);
         }
         Ok(Ok((found, ..))) => found,
         Ok(Err(error)) => return failed(&*error),
@@ -104,50 +107,60 @@ async fn remote(
     })
 }
 
+fn cid_at(path: &str) -> Option<Cid> {
+    forms::media_path(path).ok()?;
+    forms::media_cid(path)?.parse().ok()
+}
+
 /// A file of a community's post. Its author may still be uploading it.
-async fn of_community(node: &Arc<Node>, path: String, request: &Parts) -> Response {
+async fn of_community(node: &Arc<Node>, cid: Cid) -> Option<KeptFile> {
     const ATTEMPTS: u32 = 10;
     for attempt in 0..ATTEMPTS {
         tokio::time::sleep(attempt * Duration::from_millis(300)).await;
         let node = Arc::clone(node);
-        let wanted = path.clone();
-        let file = offload(async move { Box::pin(node.communities().open_file(&wanted)).await });
+        let file = offload(async move { Box::pin(node.communities().open_file(cid)).await });
         if let Ok(Some(file)) = file.await {
-            let resource = Resource {
-                path,
-                cid: file.cid(),
-                immutable: true,
-                content: Content::Kept(file),
-            };
-            let mut response = site::found(request, Found::File(resource));
-            // The browser's disk cache would keep it after a moderator has removed it.
-            response
-                .headers_mut()
-                .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-            return response;
+            return Some(file);
         }
     }
-    site::found(request, Found::Nothing)
+    None
 }
 
-async fn decrypted(node: &Node, file: EncryptedFile, path: String, request: &Parts) -> Response {
+async fn decrypted(
+    node: &Arc<Node>,
+    file: EncryptedFile,
+    path: String,
+    request: &Parts,
+) -> Response {
+    let cid = file.ciphertext.0;
     let content = match file.stored {
-        Some(stored) => Content::Encrypted(stored, file.cipher),
-        None => match node.daemon().stream(file.feed, "", file.ciphertext).await {
-            Some(source) => {
+        Some(stored) => Some(Content::Encrypted(stored, file.cipher)),
+        None if node.communities().names_file(cid) => {
+            let stored = of_community(node, cid).await;
+            stored.map(|stored| Content::Encrypted(stored, file.cipher))
+        }
+        None => {
+            let source = node.daemon().stream(file.feed, "", file.ciphertext).await;
+            source.map(|source| {
                 Content::EncryptedStream(Box::new(DecryptingStream::new(source, file.cipher)))
-            }
-            None => return site::found(request, Found::Nothing),
-        },
+            })
+        }
+    };
+    uncached(content, cid, path, request)
+}
+
+/// Answers with a file that the browser's disk cache must not keep after its post is deleted.
+fn uncached(content: Option<Content>, cid: Cid, path: String, request: &Parts) -> Response {
+    let Some(content) = content else {
+        return site::found(request, Found::Nothing);
     };
     let resource = Resource {
         path,
-        cid: file.ciphertext.0,
+        cid,
         immutable: true,
         content,
     };
     let mut response = site::found(request, Found::File(resource));
-    // The browser's disk cache would keep the plaintext after the post is deleted.
     response
         .headers_mut()
         .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -4,6 +4,7 @@ use std::fmt;
 
 use ourspace_protocol::{
     account::Account,
+    dag::Cid,
     feed::{
         check::{self, forms},
         model::{Item, ItemId, Kind},
@@ -17,6 +18,10 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
+use super::{
+    keyring::Sealed,
+    keys::{KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, SLOT_BYTES},
+};
 use crate::{
     Invalid,
     chat::MessageId,
@@ -36,6 +41,8 @@ pub const MAX_RULES: usize = 8_000;
 pub const MAX_PINS: usize = 10;
 pub const MAX_CHATS: usize = 20;
 const MAX_CHAT_LINK: usize = 1_500;
+/// The most files that an encrypted item names.
+const MAX_FILES: usize = 104;
 
 fn short_hash(parts: &[&[u8]]) -> MessageId {
     MessageId(
@@ -50,6 +57,12 @@ pub fn community_id(founder: Account, salt: MessageId) -> GroupId {
     GroupId(sha256(
         &[b"ourspace/community/1".as_slice(), &founder.0, &salt.0].concat(),
     ))
+}
+
+/// The ID commits to the pre-shared key, so a community cannot be private for some and public for others.
+pub fn private_community_id(founder: Account, salt: MessageId, psk_check: MessageId) -> GroupId {
+    let label = b"ourspace/private-community/1".as_slice();
+    GroupId(sha256(&[label, &founder.0, &salt.0, &psk_check.0].concat()))
 }
 
 /// Stands for a member in an `admit`. Until they reveal the salt in an entry, it does not say who they are.
@@ -98,11 +111,41 @@ impl fmt::Debug for ChatLink {
     }
 }
 
+/// What a holder needs to know of an item, also of an encrypted one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ItemHeader {
+    pub item: ItemId,
+    pub kind: Kind,
+    pub date: Millis,
+    pub written: Millis,
+    /// The CIDs of the files as holders store them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<Cid>,
+}
+
+impl ItemHeader {
+    pub(super) fn of(item: &Item) -> Self {
+        let files = item
+            .files()
+            .filter_map(|file| forms::media_cid(&file.path)?.parse().ok());
+        Self {
+            item: item.id,
+            kind: item.kind,
+            date: item.date,
+            written: item.written(),
+            files: files.collect(),
+        }
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Body {
     Create {
         salt: MessageId,
+        /// In a private community: the check value of its pre-shared key.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        psk: Option<MessageId>,
     },
 
     // A moderator's decisions.
@@ -191,6 +234,26 @@ pub enum Body {
         tag: MessageId,
     },
 
+    // Only in a private community.
+    /// An encrypted `name`, `rules`, `picture` or `chats`.
+    Setting {},
+    /// Only brings a new key.
+    Rotate {},
+    /// Gives a key to some members and links.
+    Slots {
+        key: KeyId,
+        #[serde(with = "encoding::base64")]
+        slots: Vec<u8>,
+    },
+    /// An encrypted `item`.
+    SealedItem(ItemHeader),
+    /// Makes the author a recipient of keys, or ends that.
+    MemberKey {
+        key: PublicKey,
+        #[serde(default)]
+        withdrawn: bool,
+    },
+
     /// An entry of a later release. It has no effect.
     #[serde(other)]
     Unknown,
@@ -202,7 +265,7 @@ impl fmt::Debug for Body {
     }
 }
 
-fn is_name(name: &str) -> bool {
+pub(super) fn is_name(name: &str) -> bool {
     forms::line("name", name, MAX_NAME).is_ok()
 }
 
@@ -212,7 +275,9 @@ impl Body {
         !matches!(
             self,
             Self::Item { .. }
+                | Self::SealedItem(_)
                 | Self::Member { .. }
+                | Self::MemberKey { .. }
                 | Self::Remove { .. }
                 | Self::Delete { .. }
                 | Self::Use { .. }
@@ -220,8 +285,37 @@ impl Body {
         )
     }
 
+    /// Whether it is a decision that a private community encrypts.
+    pub fn is_setting(&self) -> bool {
+        matches!(
+            self,
+            Self::Name { .. } | Self::Rules { .. } | Self::Picture { .. } | Self::Chats { .. }
+        )
+    }
+
+    /// The header of the item that it holds.
+    pub fn header(&self) -> Option<ItemHeader> {
+        match self {
+            Self::Item { item } => Some(ItemHeader::of(item)),
+            Self::SealedItem(header) => Some(header.clone()),
+            _ => None,
+        }
+    }
+
+    pub fn is_item(&self) -> bool {
+        matches!(self, Self::Item { .. } | Self::SealedItem(_))
+    }
+
     pub fn is_valid(&self) -> bool {
         match self {
+            Self::Slots { slots, .. } => {
+                slots.len().is_multiple_of(SLOT_BYTES) && slots.len() <= MAX_SLOTS * SLOT_BYTES
+            }
+            Self::SealedItem(header) => {
+                header.kind != Kind::Repost
+                    && header.date.max(header.written) <= MAX_MILLIS
+                    && header.files.len() <= MAX_FILES
+            }
             Self::Dismiss { keep: ids, .. }
             | Self::Ban { keep: ids, .. }
             | Self::Admit { members: ids } => ids.len() <= MAX_LISTED,
@@ -271,6 +365,14 @@ pub struct Content {
     /// One more than that of the entry that this replaces. Dates are claims, and decide nothing between those.
     #[serde(default)]
     pub round: u32,
+    /// In a private community: the key that a `ban`, `dismiss` or `rotate` brings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub new_key: Option<NewKey>,
+    /// The same for a `link`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access: Option<LinkAccess>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sealed: Option<Sealed>,
     pub body: Body,
 }
 
@@ -283,6 +385,9 @@ impl Content {
             salt: None,
             name: None,
             round: 0,
+            new_key: None,
+            access: None,
+            sealed: None,
             body,
         }
     }
@@ -305,8 +410,53 @@ impl Content {
             && content
                 .pass
                 .is_none_or(|pass| pass.is_for(content.community, author, 0))
-            && !matches!(content.body, Body::Create { salt } if community_id(author, salt) != content.community);
+            && content.has_valid_keys()
+            && match content.body {
+                Body::Create { salt, psk: None } => community_id(author, salt) == content.community,
+                Body::Create {
+                    salt,
+                    psk: Some(psk),
+                } => private_community_id(author, salt, psk) == content.community,
+                _ => true,
+            };
         is_valid.then_some(content).ok_or(Invalid::Content)
+    }
+
+    /// Whether only those types have keys or a ciphertext that can.
+    fn has_valid_keys(&self) -> bool {
+        let body = &self.body;
+        let may_be_sealed = matches!(
+            body,
+            Body::SealedItem(_) | Body::Setting {} | Body::MemberKey { .. } | Body::Unknown
+        );
+        let may_bring_key = matches!(
+            body,
+            Body::Ban { .. } | Body::Dismiss { .. } | Body::Rotate {}
+        );
+        self.sealed
+            .as_ref()
+            .is_none_or(|one| may_be_sealed && (1..=MAX_NAMED).contains(&one.keys.len()))
+            && self
+                .new_key
+                .as_ref()
+                .is_none_or(|one| may_bring_key && one.parents.len() <= MAX_NAMED)
+            && self
+                .access
+                .as_ref()
+                .is_none_or(|one| matches!(body, Body::Link(_)) && one.after.len() <= MAX_NAMED)
+    }
+
+    /// Whether it has the form that a private or a public community requires. A decrypted entry still has `sealed`.
+    pub(super) fn fits(&self, is_private: bool) -> bool {
+        let has_keys = self.sealed.is_some() || self.new_key.is_some() || self.access.is_some();
+        match &self.body {
+            Body::Setting {} | Body::Rotate {} | Body::SealedItem(_) => is_private && has_keys,
+            Body::Slots { .. } | Body::MemberKey { .. } => is_private,
+            Body::JoinButton { .. } | Body::Member { .. } => !is_private,
+            Body::Item { .. } | Body::Ban { .. } | Body::Link(_) => is_private == has_keys,
+            body if body.is_setting() => is_private == has_keys,
+            _ => is_private || !has_keys,
+        }
     }
 }
 
@@ -361,7 +511,9 @@ impl Entry {
     pub fn post(&self) -> Option<PostId> {
         match &self.content.body {
             Body::Item { item } => Some((self.author, item.id)),
-            Body::Delete { item } => Some((self.author, *item)),
+            Body::Delete { item } | Body::SealedItem(ItemHeader { item, .. }) => {
+                Some((self.author, *item))
+            }
             Body::Remove { account, item } => Some((*account, *item)),
             _ => None,
         }

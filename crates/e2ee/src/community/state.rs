@@ -10,6 +10,7 @@ use ourspace_protocol::{
 
 use super::{
     entry::{Body, ChatLink, Entry, Posting, Presence, member_tag},
+    keys::{KeyGraph, PublicKey},
     moderators::{Appointment, appointments},
     revocations::Revocations,
 };
@@ -18,6 +19,9 @@ use crate::{
     group::{GroupId, LinkTerms},
     post::PostId,
 };
+
+/// The most keys of one member that get slots.
+const MEMBER_KEYS: usize = 16;
 
 /// What becomes of a member's entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +53,10 @@ pub struct Community {
     pub holders: BTreeMap<(Account, String), Holder>,
     /// The banned accounts, each with its entries that still show.
     pub bans: BTreeMap<Account, BTreeSet<MessageId>>,
+    /// The moderators whose last round has a ban, which would count after their dismissal.
+    pub overruled: BTreeSet<Account>,
+    /// `None` in a public community.
+    pub keys: Option<KeyGraph>,
     /// The accounts that have ever had an appointment, and those that have an active one.
     appointed: BTreeSet<Account>,
     moderators: BTreeSet<Account>,
@@ -96,15 +104,15 @@ impl BanRound {
 impl Community {
     /// Computes the state. Order and duplicates make no difference. `None` until the `create` is among the entries.
     pub fn of(id: GroupId, entries: &[Entry]) -> Option<Self> {
-        let is_relevant = |one: &&Entry| {
-            one.content.community == id && !matches!(one.content.body, Body::Item { .. })
-        };
+        let is_relevant = |one: &&Entry| one.content.community == id && !one.content.body.is_item();
         let mut entries = Vec::from_iter(entries.iter().filter(is_relevant));
         entries.sort_by_key(|one| one.version());
         entries.dedup_by_key(|one| one.id);
-        let create = entries
-            .iter()
-            .find(|one| matches!(one.content.body, Body::Create { .. }))?;
+        let (create, psk) = entries.iter().find_map(|one| match one.content.body {
+            Body::Create { psk, .. } => Some((*one, psk)),
+            _ => None,
+        })?;
+        entries.retain(|one| one.content.fits(psk.is_some()));
         let revocations = Revocations::of(&entries);
         let appointments = appointments(create.author, &entries, &revocations);
         let active = appointments.values().filter(|one| one.is_active());
@@ -123,13 +131,22 @@ impl Community {
             links: BTreeMap::new(),
             holders: BTreeMap::new(),
             bans: BTreeMap::new(),
+            overruled: BTreeSet::new(),
+            keys: None,
             admitted: BTreeSet::new(),
             approved: BTreeSet::new(),
             erased: BTreeSet::new(),
             posting: Vec::new(),
             revocations,
         };
-        community.apply(&entries);
+        let mut decisions = entries.clone();
+        decisions.retain(|one| community.authorizes(one));
+        community.apply(&decisions);
+        if let Some(psk) = psk {
+            let keys = KeyGraph::of(psk, &entries, &decisions);
+            community.links.retain(|key, _| !keys.predates_a_ban(*key));
+            community.keys = Some(keys);
+        }
         // Holders do not keep the others. Every appointed account is a member, so the decisions stay as they are.
         entries.retain(|one| community.proves_membership(one));
         community.apply_members(&entries);
@@ -143,7 +160,6 @@ impl Community {
         for one in entries {
             let round = one.content.round;
             match &one.content.body {
-                _ if !self.authorizes(one) => {}
                 Body::Link(terms) => self.links.extend([(terms.key, terms.clone())]),
                 Body::Revoke { link } => revoked.extend([*link]),
                 Body::Admit { members } => self.admitted.extend(members),
@@ -165,9 +181,12 @@ impl Community {
         }
         self.links.retain(|key, _| !revoked.contains(key));
         // A moderator has to be dismissed first, which takes a senior one.
-        bans.retain(|account, _| !self.is_moderator(*account));
         let banned = |(account, last): (Account, BanRound)| Some((account, last.keep?));
         self.bans = bans.into_iter().filter_map(banned).collect();
+        let overruled = self
+            .bans
+            .extract_if(.., |account, _| self.moderators.contains(account));
+        self.overruled = overruled.map(|(account, _)| account).collect();
     }
 
     /// Applies the entries that prove membership, in ascending order of version.
@@ -192,6 +211,14 @@ impl Community {
 
     pub fn is_moderator(&self, account: Account) -> bool {
         self.moderators.contains(&account)
+    }
+
+    pub fn is_private(&self) -> bool {
+        self.keys.is_some()
+    }
+
+    fn is_meant(&self, entry: &Entry) -> bool {
+        entry.content.community == self.id && entry.content.fits(self.is_private())
     }
 
     /// Whether an entry counts as a moderator's.
@@ -242,9 +269,28 @@ impl Community {
     pub fn weigh(&self, entry: &Entry) -> Verdict {
         let is_intact = !self.revocations.voids(entry);
         let counts = match &entry.content.body {
-            _ if entry.content.community != self.id => false,
-            Body::Item { .. } | Body::Member { .. } => return self.judge(entry),
+            _ if !self.is_meant(entry) => false,
+            Body::Item { .. }
+            | Body::SealedItem(_)
+            | Body::Member { .. }
+            | Body::MemberKey { .. } => return self.judge(entry),
             Body::Create { .. } => true,
+            // Later keys need it, even if it no longer counts as a decision.
+            _ if self
+                .keys
+                .as_ref()
+                .is_some_and(|keys| keys.contains(entry.id)) =>
+            {
+                true
+            }
+            Body::Slots { key, .. }
+                if self
+                    .keys
+                    .as_ref()
+                    .is_some_and(|keys| keys.is_replaced(*key)) =>
+            {
+                false
+            }
             Body::Dismiss { appointment, .. } if entry.content.under == Some(*appointment) => {
                 let own = self.appointments.get(appointment);
                 is_intact && own.is_some_and(|one| one.account == entry.author)
@@ -290,20 +336,20 @@ impl Community {
         keeps_members.then_some(all)
     }
 
-    /// Judges an `item` or a `member` entry.
+    /// Judges an item, a `member` or a `member_key` entry.
     pub fn judge(&self, entry: &Entry) -> Verdict {
         let is_moderators = self.authorizes(entry);
         let ban = self.bans.get(&entry.author);
-        if entry.content.community != self.id
+        if !self.is_meant(entry)
             || !is_moderators && self.revocations.voids(entry)
             || !self.proves_membership(entry)
             || ban.is_some_and(|keep| !keep.contains(&entry.id))
         {
             return Verdict::Refused;
         }
-        let item = match &entry.content.body {
-            Body::Item { item } if !self.erased.contains(&(entry.author, item.id)) => item,
-            Body::Member { .. } => return Verdict::Shown,
+        let item = match (entry.content.body.header(), &entry.content.body) {
+            (Some(header), _) if !self.erased.contains(&(entry.author, header.item)) => header,
+            (_, Body::Member { .. } | Body::MemberKey { .. }) => return Verdict::Shown,
             _ => return Verdict::Refused,
         };
         let is_approved =
@@ -335,8 +381,48 @@ impl Community {
         all
     }
 
-    /// The listed members and their names: the moderators, and those who have posted or chosen to show.
+    /// The keys of the members of a private community who may read it: those of each account's greatest epoch.
+    pub fn member_keys(&self, entries: &[Entry]) -> BTreeMap<Account, BTreeSet<PublicKey>> {
+        let mut published: BTreeMap<Account, Vec<_>> = BTreeMap::new();
+        let mut withdrawals = BTreeSet::new();
+        for entry in entries {
+            if let Body::MemberKey { key, withdrawn } = entry.content.body
+                && self.is_meant(entry)
+                && self.is_in_good_standing(entry)
+            {
+                published
+                    .entry(entry.author)
+                    .or_default()
+                    .push((entry.epoch, entry.date, key));
+                withdrawals.extend(withdrawn.then_some((entry.author, key)));
+            }
+        }
+        let mut all = BTreeMap::new();
+        for (account, mut keys) in published {
+            keys.sort_unstable();
+            keys.dedup();
+            let newest = keys.last().map(|(epoch, ..)| *epoch);
+            keys.retain(|(epoch, _, key)| {
+                Some(*epoch) == newest && !withdrawals.contains(&(account, *key))
+            });
+            if !keys.is_empty() {
+                let keys = keys.iter().rev().take(MEMBER_KEYS);
+                all.insert(account, keys.map(|(.., key)| *key).collect());
+            }
+        }
+        all
+    }
+
+    /// The listed members and their names: the moderators, and those who have posted or chosen to show. A private
+    /// community lists all who get its keys.
     pub fn members(&self, entries: &[Entry]) -> BTreeMap<Account, String> {
+        if self.is_private() {
+            let all = self
+                .member_keys(entries)
+                .into_keys()
+                .chain(self.moderators.iter().copied());
+            return all.map(|account| (account, String::new())).collect();
+        }
         let mut stated = BTreeMap::new();
         for entry in by_version(entries) {
             if let Body::Member { name, presence } = &entry.content.body

@@ -373,9 +373,11 @@ fn compact(html: &str) -> String {
         .replace("<br>\n", "<br>")
 }
 
-/// Whether only some people can read an item. Anyone with a community's link can read its items.
+/// Whether only some people can read an item. Anyone with a public community's ID can read its items.
 pub(crate) fn is_private(snapshot: &Snapshot<'_>, account: Account, item: &Item) -> Result<bool> {
     Ok(Snapshot::restriction(account, item).is_some()
         || snapshot.audience(account, item.id)?.is_some()
-            && snapshot.community_of((account, item.id))?.is_none())
+            && snapshot
+                .community_of((account, item.id))?
+                .is_none_or(|one| one.private))
 }

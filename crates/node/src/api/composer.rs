@@ -16,7 +16,7 @@ use super::{Node, Wake};
 use crate::{
     communities::{
         CommunityError,
-        membership::{Membership, id_of, of_audience},
+        membership::{self, Membership, id_of, of_audience},
     },
     foreign::{
         CopyPreview, ForeignError, Network,
@@ -49,6 +49,7 @@ pub struct Composer<'n> {
     readers: Option<Readers>,
     /// The community that it is for, instead of the feed.
     community: Option<GroupId>,
+    is_encrypted: bool,
     attacher: Attacher<'n>,
     /// The networks to cross-post to.
     also: Vec<Network>,
@@ -133,15 +134,20 @@ impl Node {
             Some(_) => None,
             None => posts::readers(reader.private()?, self.account(), audience, &relation)?,
         };
-        let attacher = match readers {
-            Some(_) => Attacher::encrypting(self.home(), date)?,
-            None => Attacher::new(self.home(), date)?,
+        let is_encrypted = match community {
+            Some(id) => membership::is_private(reader.private()?, id)?,
+            None => readers.is_some(),
+        };
+        let attacher = match is_encrypted {
+            true => Attacher::encrypting(self.home(), date)?,
+            false => Attacher::new(self.home(), date)?,
         };
         Ok(Composer {
             node: self,
             relation,
             readers,
             community,
+            is_encrypted,
             attacher,
             also: Vec::new(),
             copying: CopyOptions::default(),
@@ -213,7 +219,7 @@ impl<'n> Composer<'n> {
     /// Whether the post will be encrypted.
     #[must_use]
     pub fn is_private(&self) -> bool {
-        self.readers.is_some()
+        self.is_encrypted
     }
 
     /// Whether the post will be in the user's public feed, and neither encrypted nor in a community.
@@ -235,7 +241,7 @@ impl<'n> Composer<'n> {
     /// Returns a warning if none was within reach, and refuses the post if their changes are known but missing.
     #[doc(hidden)]
     pub fn catch_up(&mut self) -> Result<Option<&'static str>, PublishError> {
-        if !self.is_private() || std::mem::replace(&mut self.has_asked, true) {
+        if self.readers.is_none() || std::mem::replace(&mut self.has_asked, true) {
             return Ok(None);
         }
         let has_caught_up = self.node.own_feed().catch_up_blocking();
@@ -396,7 +402,7 @@ impl<'n> Composer<'n> {
         let (stage, keys) = self.attacher.finish_with_keys();
         let stage = (!draft.attachments.is_empty()).then_some(stage);
         if let Some(id) = self.community {
-            let posted = node.communities().post(id, draft, stage);
+            let posted = node.communities().post(id, draft, stage, &keys);
             return Ok(posted.map_err(PublishError::from)?);
         }
         if let Some((network, target)) = foreign_target(&draft.relation) {

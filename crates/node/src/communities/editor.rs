@@ -6,10 +6,13 @@ use ourspace_e2ee::{
     Invalid, Rng,
     chat::MessageId,
     community::{
-        Body, Community, Content, Entry, MAX_LISTED, Posting, Presence, community_id, member_tag,
+        Body, Community, Content, Entry, MAX_LISTED, Opened, Posting, Presence, check_value,
+        community_id, member_tag, private_community_id,
     },
+    file::encrypted_size,
     group::{GroupId, MAX_NAME, Pass},
     invitation::Ticket,
+    post::FileKeys,
 };
 use ourspace_protocol::{
     account::Account,
@@ -32,7 +35,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
-    CommunityError,
+    CommunityError, items,
+    keys::Rotation,
     ledger::{Ledger, Signed},
     membership::{Membership, NotificationLevel},
     view::{MemberState, standing},
@@ -40,6 +44,7 @@ use super::{
 use crate::{
     identity::Identity,
     publishing::{
+        attach,
         compose::{self, Draft, Edit, EditOptions},
         publish::PublishError,
     },
@@ -62,9 +67,9 @@ pub struct CommunityOptions {
 /// The user's device as an author in one community, within a transaction.
 pub(crate) struct Editor<'t, 'w> {
     pub(crate) ledger: Ledger<'t, 'w>,
-    pub(crate) membership: Membership,
+    pub(crate) id: GroupId,
     pub(crate) own: Account,
-    identity: &'t Identity,
+    pub(super) identity: &'t Identity,
 }
 
 pub(crate) fn name_of(text: &str) -> Result<String> {
@@ -79,6 +84,14 @@ pub(super) fn lists<T: Clone>(all: &[T]) -> Vec<Vec<T>> {
         [] => vec![Vec::new()],
         all => all.chunks(MAX_LISTED).map(<[T]>::to_vec).collect(),
     }
+}
+
+/// The CID and the size of each of an item's files, as holders store it.
+fn stored_files<'i>(item: &'i Item, keys: &'i FileKeys) -> impl Iterator<Item = (Cid, u64)> + 'i {
+    item.files().filter_map(|file| match keys.get(&file.path) {
+        Some(key) => Some((key.cid, encrypted_size(file.size))),
+        None => Some((media_cid(&file.path)?.parse().ok()?, file.size)),
+    })
 }
 
 /// Gives a membership a link's pass, and the `use` entry that a holder has to accept. That is signed by a one-time
@@ -118,6 +131,8 @@ pub(crate) fn use_link(
     };
     membership.joining = Some(Blob(content.sign(now, &grant, &device)?));
     membership.shared.pass = Some(Pass::new(&link_key, id, own, 0)?);
+    membership.shared.link_secret = Some(ticket.community_secret());
+    membership.keys.owes_key = true;
     membership.denial = None;
     Ok(())
 }
@@ -130,13 +145,14 @@ impl<'t, 'w> Editor<'t, 'w> {
         now: Millis,
     ) -> Result<Self> {
         let own = identity.account;
-        let membership = Membership::load(writer.private(), id)?;
-        let ledger = Ledger::open(writer, own, id, now)?;
-        let (membership, mut ledger) = membership.zip(ledger).ok_or(CommunityError::NotFound)?;
+        let ledger = Ledger::open(writer, own, id, now)?.filter(|one| one.reader.is_some());
+        let mut ledger = ledger.ok_or(CommunityError::NotFound)?;
         ledger.is_local = true;
+        // Another device of the user's may have shared a secret since the last entry came.
+        ledger.unlock()?;
         Ok(Self {
             ledger,
-            membership,
+            id,
             own,
             identity,
         })
@@ -147,18 +163,29 @@ impl<'t, 'w> Editor<'t, 'w> {
         writer: &'t Writer<'w>,
         identity: &'t Identity,
         name: &str,
-        salt: MessageId,
+        is_private: bool,
         now: Millis,
     ) -> Result<Self> {
         let name = name_of(name)?;
-        let id = community_id(identity.account, salt);
-        let membership = Membership {
-            backfill: None,
-            ..Membership::new(id, &name, now)
+        let mut rng = attach::rng()?;
+        let salt = MessageId(rng.bytes());
+        let secret = is_private.then(|| rng.key());
+        let psk = secret.as_ref().map(check_value);
+        let id = match psk {
+            Some(psk) => private_community_id(identity.account, salt, psk),
+            None => community_id(identity.account, salt),
         };
+        let mut membership = Membership::new(id, &name, now);
+        membership.backfill = None;
+        membership.shared.psk = secret;
         membership.begin(writer.private())?;
         let mut editor = Self::open(writer, identity, id, now)?;
-        editor.sign(vec![Content::new(id, Body::Create { salt })])?;
+        editor.sign(vec![Content::new(id, Body::Create { salt, psk })])?;
+        if is_private {
+            editor.rotate()?;
+            editor.publish_key()?;
+            editor.share_keys(Rotation::Never)?;
+        }
         editor.decide(Body::Name { name })?;
         Ok(editor)
     }
@@ -167,37 +194,68 @@ impl<'t, 'w> Editor<'t, 'w> {
         self.ledger.state.as_ref().ok_or(CommunityError::NotSynced)
     }
 
-    /// Signs and stores entries, or fails with the reason why one would not count.
-    pub(super) fn sign(&mut self, all: Vec<Content>) -> Result<()> {
+    pub(crate) fn membership(&self) -> Result<&Membership> {
+        let reader = self.ledger.reader.as_ref();
+        Ok(&reader.ok_or(CommunityError::NotFound)?.membership)
+    }
+
+    /// Signs an entry with the user's name, and in a private community encrypts it. `files` are the keys of an item's.
+    pub(super) fn signed(&self, mut content: Content, files: &FileKeys) -> Result<Signed> {
         let profile = self.ledger.writer.feed(self.own)?.profile()?;
-        let name = clean::line(&profile.display_name.value, MAX_NAME);
-        let mut batch = Vec::new();
-        for mut content in all {
-            content.name.clone_from(&name);
-            let grant = self.identity.grant.get();
-            let payload = content.sign(self.ledger.now, grant, &self.identity.device)?;
-            let entry = Entry::verify(&payload).map_err(|_| CommunityError::TooLong)?;
-            batch.push(Signed { entry, payload });
-        }
-        if let Some((state, first)) = self.ledger.state.as_ref().zip(batch.first()) {
-            let is_erasure = EntryKind::of(&first.entry) == EntryKind::Erasure;
-            if state.bans.contains_key(&self.own) && !is_erasure {
-                return Err(CommunityError::Banned);
-            } else if self.membership.joining.is_some() {
-                return Err(CommunityError::NotSynced);
-            } else if !state.proves_membership(&first.entry) {
-                return Err(CommunityError::NotAdmitted);
-            }
+        content.name = clean::line(&profile.display_name.value, MAX_NAME);
+        let content = self.seal(content, files)?;
+        let grant = self.identity.grant.get();
+        let payload = content.sign(self.ledger.now, grant, &self.identity.device)?;
+        let entry = Entry::verify(&payload).map_err(|_| CommunityError::TooLong)?;
+        Ok(Signed { entry, payload })
+    }
+
+    /// Signs and stores entries.
+    pub(super) fn sign(&mut self, all: Vec<Content>) -> Result<()> {
+        let batch = all
+            .into_iter()
+            .map(|one| self.signed(one, &FileKeys::new()));
+        self.store(batch.collect::<Result<_>>()?)
+    }
+
+    /// Stores signed entries, or fails with the reason why one would not count.
+    pub(super) fn store(&mut self, batch: Vec<Signed>) -> Result<()> {
+        let is_erasure = batch
+            .first()
+            .is_some_and(|one| EntryKind::of(&one.entry) == EntryKind::Erasure);
+        match self.check_standing() {
+            Err(CommunityError::Banned) if is_erasure => {}
+            checked => checked?,
         }
         self.ledger
             .receive(batch)?
             .map_or(Ok(()), |why| Err(why.into()))
     }
 
+    /// Fails unless the user may write. Before the `create`, only its author gets here.
+    fn check_standing(&self) -> Result<()> {
+        let Some(state) = &self.ledger.state else {
+            return Ok(());
+        };
+        match standing(Some(state), self.membership()?, self.own) {
+            MemberState::Member | MemberState::Moderator => Ok(()),
+            MemberState::Banned => Err(CommunityError::Banned),
+            MemberState::Joining => Err(CommunityError::NotSynced),
+            MemberState::NotAdmitted | MemberState::Refused => Err(CommunityError::NotAdmitted),
+        }
+    }
+
     /// Signs one of a member's entries, after those with the given rounds.
     pub(crate) fn write(&mut self, body: Body, last_round: Option<u32>) -> Result<()> {
+        self.sign(vec![self.content(body, last_round)?])
+    }
+
+    fn content(&self, body: Body, last_round: Option<u32>) -> Result<Content> {
         let state = self.state()?;
-        let mut content = self.membership.content(body);
+        if body.is_item() {
+            self.check_standing()?;
+        }
+        let mut content = self.membership()?.content(body);
         content.round = last_round.map_or(0, |round| round.saturating_add(1));
         if let Body::Item { item } = &content.body
             && matches!(item.kind, Kind::Post | Kind::Quote)
@@ -206,7 +264,7 @@ impl<'t, 'w> Editor<'t, 'w> {
             let appointment = state.appointment_of(self.own);
             content.under = Some(appointment.ok_or(CommunityError::OnlyModerators)?.0);
         }
-        self.sign(vec![content])
+        Ok(content)
     }
 
     /// The appointment under which the user decides.
@@ -219,14 +277,19 @@ impl<'t, 'w> Editor<'t, 'w> {
         self.decide_all(vec![body])
     }
 
-    /// Signs decisions in one round, which follows that of the decisions they may replace.
     pub(super) fn decide_all(&mut self, all: Vec<Body>) -> Result<()> {
+        self.sign(self.decisions(all)?)
+    }
+
+    /// Puts decisions in one round, which follows that of the decisions they may replace.
+    pub(super) fn decisions(&self, all: Vec<Body>) -> Result<Vec<Content>> {
         let under = Some(self.appointment()?);
         let replaces = |old: &Body| match (old, all.first()) {
             (
                 Body::Ban { account: old, .. } | Body::Unban { account: old },
                 Some(Body::Ban { account, .. } | Body::Unban { account }),
             ) => old == account,
+            (Body::Setting {}, Some(new)) => new.is_setting(),
             (old, new) => new.map(std::mem::discriminant) == Some(std::mem::discriminant(old)),
         };
         let stored = self.ledger.select(&Selection::StateLog(0))?;
@@ -239,9 +302,9 @@ impl<'t, 'w> Editor<'t, 'w> {
         let content = |body| Content {
             under,
             round: round.unwrap_or(0),
-            ..Content::new(self.membership.id, body)
+            ..Content::new(self.id, body)
         };
-        self.sign(all.into_iter().map(content).collect())
+        Ok(all.into_iter().map(content).collect())
     }
 
     /// Publishes a new item. Like a public one, it is published once for each idempotency key, and a like once.
@@ -249,6 +312,7 @@ impl<'t, 'w> Editor<'t, 'w> {
         &mut self,
         draft: Draft,
         stage: Option<Stage<'_>>,
+        keys: &FileKeys,
     ) -> Result<(ItemId, bool)> {
         let writer = self.ledger.writer;
         let private = writer.private();
@@ -282,47 +346,54 @@ impl<'t, 'w> Editor<'t, 'w> {
         if item.kind.is_post() && item.labels.language.is_none() {
             item.labels.language = feed.profile()?.language.value;
         }
-        self.write_item(&item, None)?;
+        self.write_item(&item, keys, None)?;
         if item.kind.is_post() && self.presence()?.0 == Presence::Left {
             self.set_presence(Presence::Quiet)?;
         }
         stage.map_or(Ok(()), |stage| writer.keep(stage))?;
-        for file in item.files() {
-            let cid = media_cid(&file.path).and_then(|cid| cid.parse::<Cid>().ok());
-            cid.map_or(Ok(()), |cid| {
-                private.note_community_file(&self.ledger.row, cid, file.size)
-            })?;
+        for (cid, size) in stored_files(&item, keys) {
+            private.note_community_file(&self.ledger.row, cid, size)?;
         }
         compose::remember(writer, key, item.id)?;
         Ok((item.id, true))
     }
 
-    fn write_item(&mut self, item: &Item, last_round: Option<u32>) -> Result<()> {
+    fn write_item(&mut self, item: &Item, keys: &FileKeys, last_round: Option<u32>) -> Result<()> {
         check::item(item).map_err(PublishError::from)?;
-        if item.files().any(|file| file.size > FILE_BYTES) {
+        let is_private = self.state()?.is_private();
+        if stored_files(item, keys).any(|(_, size)| size > FILE_BYTES) {
             return Err(CommunityError::FileSize);
+        } else if item
+            .files()
+            .any(|file| keys.contains_key(&file.path) != is_private)
+        {
+            // The files were staged when only the link had said whether the community is private.
+            return Err(CommunityError::NotSynced);
         }
+        let mut keys = keys.clone();
+        keys.retain(|path, _| item.files().any(|file| file.path == *path));
         let item = Box::new(item.clone());
-        self.write(Body::Item { item }, last_round)
+        let content = self.content(Body::Item { item }, last_round)?;
+        self.store(vec![self.signed(content, &keys)?])
     }
 
     /// Publishes a new version of an item. Returns whether it differs.
     pub(crate) fn edit(&mut self, id: ItemId, edit: Edit, options: &EditOptions) -> Result<bool> {
-        let old = self
-            .ledger
-            .newest((self.own, id))?
-            .map(|one| one.entry.content);
-        let Some(Content {
-            body: Body::Item { item },
-            round,
-            ..
-        }) = old
-        else {
+        let keyring = &self.membership()?.keys.keyring;
+        let old = items::readable(
+            self.ledger.writer.private(),
+            &self.ledger.row,
+            keyring,
+            (self.own, id),
+        )?;
+        let (Opened { entry, files }, _) = old.ok_or(CommunityError::NoPost)?;
+        let Body::Item { item } = &entry.content.body else {
             return Err(CommunityError::NoPost);
         };
-        let new = compose::edited(&item, edit, options, self.ledger.now)?;
+        let new = compose::edited(item, edit, options, self.ledger.now)?;
         new.map_or(Ok(false), |new| {
-            self.write_item(&new, Some(round)).map(|()| true)
+            self.write_item(&new, &files, Some(entry.content.round))
+                .map(|()| true)
         })
     }
 
@@ -344,7 +415,8 @@ impl<'t, 'w> Editor<'t, 'w> {
 
     pub(crate) fn set_presence(&mut self, presence: Presence) -> Result<()> {
         let (current, round) = self.presence()?;
-        if current == presence {
+        // A private community lists those who have a member key.
+        if current == presence || self.state()?.is_private() {
             return Ok(());
         }
         let profile = self.ledger.writer.feed(self.own)?.profile()?;
@@ -354,10 +426,10 @@ impl<'t, 'w> Editor<'t, 'w> {
 
     /// Whether this device may sign what the user has not asked for: it has the history, and reveals no membership.
     pub(crate) fn may_act_unasked(&self) -> Result<bool> {
-        let standing = standing(self.ledger.state.as_ref(), &self.membership, self.own);
+        let standing = standing(self.ledger.state.as_ref(), self.membership()?, self.own);
         Ok(
             matches!(standing, MemberState::Member | MemberState::Moderator)
-                && self.membership.backfill.is_none()
+                && self.membership()?.backfill.is_none()
                 && self.is_named()?,
         )
     }
@@ -366,6 +438,7 @@ impl<'t, 'w> Editor<'t, 'w> {
     pub(crate) fn is_named(&self) -> Result<bool> {
         let has = |kind| self.ledger.count(&Selection::AuthorKind(self.own, kind));
         Ok(self.state()?.is_moderator(self.own)
+            || self.state()?.is_private()
             || has(EntryKind::Member)? + has(EntryKind::Post)? > 0)
     }
 
@@ -401,10 +474,10 @@ impl<'t, 'w> Editor<'t, 'w> {
             .ledger
             .select(&Selection::Author(self.own, 0..=MAX_MILLIS))?;
         kept.retain(|one| devices.contains(&one.entry.device));
+        let membership = self.membership()?;
         let content = |keep| {
             let devices = devices.iter().copied().collect();
-            self.membership
-                .content(Body::RevokeDevices { devices, keep })
+            membership.content(Body::RevokeDevices { devices, keep })
         };
         let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
         self.sign(keep.into_iter().map(content).collect())

@@ -28,6 +28,14 @@ pub enum CommunityError {
         "this device is still fetching the community's earlier posts; try again when it has them"
     )]
     NoHistory,
+    #[error(
+        "this device is waiting for the community's newest key; it comes when a moderator is online"
+    )]
+    NoKey,
+    #[error("a community cannot change between public and private; found a new one")]
+    Privacy,
+    #[error("a private community has no web page")]
+    NoPage,
     #[error("a moderator has banned you from this community")]
     Banned,
     #[error("the link that you joined by is no longer valid; ask a moderator for a new one")]
@@ -60,9 +68,11 @@ pub enum CommunityError {
         "a community can list at most 20 chats, each with a name and a group's invitation link"
     )]
     Chats,
-    #[error("the post is too long for a community, whose limit is about 39,000 bytes; split it")]
+    #[error(
+        "the post is too long for a community, whose limit is about 39,000 bytes, or 28,000 in a private one; split it"
+    )]
     TooLong,
-    #[error("a file in a community can have at most 25 MB")]
+    #[error("a file in a community can have at most 25 MB, or 24 MB in a private one")]
     FileSize,
     #[error("nothing was posted: {0}")]
     Rejected(#[from] Rejection),

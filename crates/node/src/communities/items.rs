@@ -1,7 +1,9 @@
 //! Keeps the row of each item that a member sees in step with the community's entries.
 
+use std::cmp::Reverse;
+
 use ourspace_e2ee::{
-    community::{Body, Entry, Verdict},
+    community::{Body, Entry, Keyring, Opened, Verdict},
     post::{self, PostId},
 };
 use ourspace_protocol::{
@@ -15,25 +17,62 @@ use ourspace_store::{
 };
 
 use super::membership::{Membership, NotificationLevel};
-use crate::people::friends::items::reason;
+use crate::people::friends::items::{files, reason};
 
 /// The reason of a notification about any new post.
 pub(crate) const NEW_POST: &str = "community_post";
 
-/// The version of an item that counts.
+/// The versions of an item that are not refused, newest first.
+fn versions(
+    private: Private<'_>,
+    row: &CommunityRow,
+    post: PostId,
+) -> Result<Vec<StoredEntry>, StoreError> {
+    let mut all = private.community_entries(row, &Selection::Post(post), usize::MAX)?;
+    all.retain(|one| one.verdict != Verdict::Refused && one.entry.content.body.is_item());
+    all.sort_by_key(|one| Reverse(one.entry.version()));
+    Ok(all)
+}
+
+/// The version of an item that counts. It may be encrypted.
 pub(crate) fn newest(
     private: Private<'_>,
     row: &CommunityRow,
     post: PostId,
 ) -> Result<Option<StoredEntry>, StoreError> {
-    let all = private.community_entries(row, &Selection::Post(post), usize::MAX)?;
-    let counts = |one: &StoredEntry| {
-        one.verdict != Verdict::Refused && matches!(one.entry.content.body, Body::Item { .. })
-    };
-    Ok(all
-        .into_iter()
-        .filter(counts)
-        .max_by_key(|one| one.entry.version()))
+    Ok(versions(private, row, post)?.into_iter().next())
+}
+
+/// The newest version of an item that some keys decrypt.
+pub(crate) fn readable(
+    private: Private<'_>,
+    row: &CommunityRow,
+    keyring: &Keyring,
+    post: PostId,
+) -> Result<Option<(Opened, Verdict)>, StoreError> {
+    let open = |one: StoredEntry| Some((keyring.open(one.entry).ok()??, one.verdict));
+    Ok(versions(private, row, post)?.into_iter().find_map(open))
+}
+
+/// Decrypts the entries whose keys this device has, and leaves the others as they are.
+pub(crate) fn decrypted(
+    private: Private<'_>,
+    row: &CommunityRow,
+    mut entries: Vec<Entry>,
+) -> Result<Vec<Entry>, StoreError> {
+    if entries.iter().any(|one| one.content.sealed.is_some())
+        && let Some(membership) = Membership::load(private, row.id)?
+    {
+        for entry in entries
+            .iter_mut()
+            .filter(|one| one.content.sealed.is_some())
+        {
+            if let Ok(Some(opened)) = membership.keys.keyring.open(entry.clone()) {
+                *entry = opened.entry;
+            }
+        }
+    }
+    Ok(entries)
 }
 
 /// The user as a reader of one community.
@@ -61,19 +100,26 @@ impl Reader {
             return Ok(());
         }
         let is_blocked = writer.denies_account(post.0)?;
-        let newest = newest(private, row, post)?.filter(|_| !is_blocked);
-        if let Some(StoredEntry { entry, .. }) = &newest
+        let newest =
+            readable(private, row, &self.membership.keys.keyring, post)?.filter(|_| !is_blocked);
+        if let Some((Opened { entry, .. }, _)) = &newest
             && let Some(name) = entry.content.name.as_ref().filter(|_| post.0 != self.own)
         {
             writer.tell_name(post.0, name, entry.date.min(now))?;
         }
-        let visible = newest.filter(|one| one.verdict == Verdict::Shown || post.0 == self.own);
-        let Some(new) = visible.and_then(|one| item_of(&one.entry)) else {
+        let visible =
+            newest.filter(|(_, verdict)| *verdict == Verdict::Shown || post.0 == self.own);
+        let Some((new, keys)) =
+            visible.and_then(|(one, _)| Some((item_of(&one.entry)?, one.files)))
+        else {
             private.delete_notice(post)?;
             return private.delete_item(post);
         };
         if old.as_ref() != Some(&new) {
             private.put_item(&new)?;
+            if old.is_some() || !keys.is_empty() {
+                private.put_files(post, post.0, &files(&new.item, &keys, post.0))?;
+            }
         }
         match old {
             None => self.notify(private, &new, now),
@@ -135,8 +181,8 @@ pub(crate) fn refresh_author(
         let reader = Reader { own, membership };
         let all = Selection::Author(author, 0..=MAX_MILLIS);
         for one in private.community_entries(&row, &all, usize::MAX)? {
-            if let Body::Item { item } = &one.entry.content.body {
-                reader.refresh(writer, &row, (author, item.id), now)?;
+            if let Some(header) = one.entry.content.body.header() {
+                reader.refresh(writer, &row, (author, header.item), now)?;
             }
         }
     }

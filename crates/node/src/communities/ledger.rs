@@ -1,5 +1,7 @@
 //! Stores the entries of a community that count, and judges them again when its state changes (spec 19.6).
 
+mod unlock;
+
 use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
@@ -81,9 +83,10 @@ pub(crate) fn state_entries(private: Private<'_>, row: &CommunityRow) -> Result<
 /// How far ahead of this device's clock a holder's is believed to be: 30 days.
 const MAX_HOLDER_LEAD: Millis = 30 * 24 * HOUR;
 
-/// A community's state; `None` until its `create` is stored.
+/// A community's state, with the settings that this device can decrypt; `None` until its `create` is stored.
 pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<Community>> {
-    Ok(Community::of(row.id, &state_entries(private, row)?))
+    let entries = items::decrypted(private, row, state_entries(private, row)?)?;
+    Ok(Community::of(row.id, &entries))
 }
 
 /// One community within a transaction.
@@ -133,6 +136,17 @@ impl<'t, 'w> Ledger<'t, 'w> {
     pub(crate) fn count(&self, selection: &Selection) -> Result<usize> {
         let private = self.writer.private();
         private.count_community_entries(&self.row, selection)
+    }
+
+    /// Changes the user's membership, here and in the store.
+    pub(crate) fn change_membership(&mut self, change: impl FnOnce(&mut Membership)) -> Result<()> {
+        let Some(reader) = &mut self.reader else {
+            return Ok(());
+        };
+        Membership::update(self.writer.private(), self.row.id, |one| {
+            change(one);
+            reader.membership.clone_from(one);
+        })
     }
 
     /// Stores the entries that count. Returns why one of the others was not stored.
@@ -196,6 +210,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
             let old = std::mem::replace(&mut self.state, state(private, &self.row)?);
             self.judge_again(old.as_ref())?;
             self.describe()?;
+            self.unlock()?;
             self.purge()?;
         }
         Ok(rejection)
@@ -232,7 +247,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
     fn check_limits(&self, one: &Signed) -> Result<Option<Rejection>> {
         let entry = &one.entry;
         let latest = match &entry.content.body {
-            Body::Item { item } => entry.date.max(item.date).max(item.written()),
+            body if let Some(item) = body.header() => entry.date.max(item.date).max(item.written),
             // A joiner's clock must not keep them out.
             Body::Use { .. } => 0,
             _ => entry.date,
@@ -306,6 +321,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
             }
             self.writer.outdate_backups()?;
         }
+        self.note_if_locked(entry)?;
         self.refresh(post)
     }
 
@@ -338,13 +354,14 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let entry = &one.entry;
         let verdict = state.weigh(entry);
         // A ban that keeps nothing is meant to erase.
-        let is_purged = verdict == Verdict::Refused
-            && !entry.content.body.is_state()
+        let is_erased = !entry.content.body.is_state()
             && state
                 .bans
                 .get(&entry.author)
                 .is_some_and(BTreeSet::is_empty);
-        if is_purged {
+        // Slots are large, and a moderator signs them again if they are needed.
+        let is_slots = matches!(entry.content.body, Body::Slots { .. });
+        if verdict == Verdict::Refused && (is_erased || is_slots) {
             self.remove(entry)
         } else if verdict != one.verdict {
             let private = self.writer.private();

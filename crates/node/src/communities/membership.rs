@@ -1,8 +1,9 @@
 //! The user's membership of a community. It reaches their other devices and the vault as a preference.
 
 use ourspace_e2ee::{
+    Key,
     chat::MessageId,
-    community::{Body, Content},
+    community::{Body, Content, Keyring},
     group::{GroupId, Pass},
 };
 use ourspace_protocol::{
@@ -25,7 +26,9 @@ use super::{CommunityError, progress};
 pub(crate) const PREFERENCE: &str = "community";
 const AUDIENCE: &str = "community:";
 /// The most bytes of the addresses in a membership, so that it fits in a preference.
-const ADDRESS_BYTES: usize = 1_500;
+const ADDRESS_BYTES: usize = 1_200;
+/// The most secrets of member keys in a membership.
+const MAX_SECRETS: usize = 4;
 
 /// The audience that stands for a community.
 #[must_use]
@@ -70,6 +73,34 @@ pub(crate) struct Shared {
     pub(crate) addresses: Vec<String>,
     pub(crate) in_home: bool,
     pub(crate) notifications: NotificationLevel,
+    /// What the link says, until the entries arrive.
+    pub(crate) is_private: bool,
+    /// In a private community: the secret of the link, the pre-shared key, and the secrets of the user's member keys.
+    pub(crate) link_secret: Option<Key>,
+    pub(crate) psk: Option<Key>,
+    pub(crate) secrets: Vec<Key>,
+}
+
+impl Shared {
+    /// Adds the secrets that it lacks, and drops the oldest if there are too many.
+    pub(crate) fn add_secrets(&mut self, mut new: Vec<Key>) {
+        new.retain(|one| !self.secrets.contains(one));
+        self.secrets.extend(new);
+        self.secrets
+            .drain(..self.secrets.len().saturating_sub(MAX_SECRETS));
+    }
+}
+
+/// What one device knows of a private community's keys.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct DeviceKeys {
+    pub(crate) keyring: Keyring,
+    /// Whether the user has joined on this device, which has yet to publish their member key.
+    pub(crate) owes_key: bool,
+    /// A position in the log after which there are items whose keys are missing.
+    pub(crate) locked_after: Option<u64>,
+    /// The state's checksum and the number of `member_key` entries when a moderator last had no key to share.
+    pub(crate) checked: Option<(u64, usize)>,
 }
 
 /// How far the history has been fetched.
@@ -93,6 +124,8 @@ pub(crate) struct Membership {
     pub(crate) backfill: Option<Backfill>,
     /// When the user left. The row stays until their last entries are delivered.
     pub(crate) left: Option<Millis>,
+    #[serde(default)]
+    pub(crate) keys: DeviceKeys,
 }
 
 impl Document for Membership {
@@ -117,6 +150,7 @@ impl Membership {
             denial: None,
             backfill: Some(Backfill::default()),
             left: None,
+            keys: DeviceKeys::default(),
         }
     }
 
@@ -173,6 +207,11 @@ impl Membership {
     }
 }
 
+/// Whether the user is in a community that is end-to-end encrypted.
+pub(crate) fn is_private(private: Private<'_>, id: GroupId) -> Result<bool, StoreError> {
+    Ok(Membership::load(private, id)?.is_some_and(|one| one.shared.is_private))
+}
+
 /// Ends a membership on this device. The entries stay until the user's last ones are delivered.
 pub(crate) fn end(writer: &Writer<'_>, id: GroupId, now: Millis) -> Result<(), StoreError> {
     let private = writer.private();
@@ -215,10 +254,12 @@ pub(crate) fn apply_shared(
     let Some(value) = value else {
         return Ok(end(writer, id, now)?);
     };
-    let shared = serde_json::from_str(value).map_err(|_| CommunityError::NotFound)?;
+    let mut shared: Shared = serde_json::from_str(value).map_err(|_| CommunityError::NotFound)?;
     let known = Membership::load(writer.private(), id)?;
-    if known.is_none() {
-        forget(writer, id)?;
+    match &known {
+        // Two devices may each have published a member key.
+        Some(known) => shared.add_secrets(known.shared.secrets.clone()),
+        None => forget(writer, id)?,
     }
     let membership = Membership {
         shared,

@@ -6,6 +6,7 @@
 //! items        shows a community's items beside the decrypted ones, so threads, polls and search work unchanged
 //! editor       signs the user's entries
 //! moderation   a moderator's decisions
+//! keys         publishes, shares and replaces the keys of a private one
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
 //! serve        a holder's answers
@@ -17,6 +18,7 @@ pub(crate) mod editor;
 mod error;
 pub(crate) mod holders;
 pub(crate) mod items;
+pub(crate) mod keys;
 pub(crate) mod ledger;
 pub(crate) mod membership;
 pub(crate) mod moderation;

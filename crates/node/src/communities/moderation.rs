@@ -1,10 +1,12 @@
 //! A moderator's decisions (spec 19.3, 19.4).
 
+use std::collections::BTreeSet;
+
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, ChatLink, Content, MAX_PINS, MAX_RULES, Posting},
+    community::{Body, ChatLink, Content, MAX_LISTED, MAX_PINS, MAX_RULES, Posting, member_tag},
     group::LinkTerms,
-    invitation::Invitation,
+    invitation::{Invitation, Ticket},
     link_keys::ShortLink,
     post::PostId,
 };
@@ -19,6 +21,7 @@ use serde::Deserialize;
 use super::{
     CommunityError,
     editor::{Editor, lists, name_of},
+    keys::Rotation,
     view::{ChatEntry, PostingMode},
 };
 use crate::people::links::ManagedLink;
@@ -34,6 +37,8 @@ const LATE_USES: Millis = 86_400_000;
 pub struct CommunityChange {
     /// Its name.
     pub name: Option<String>,
+    /// Whether a new community is end-to-end encrypted. That cannot be changed.
+    pub private: Option<bool>,
     /// Its description and rules, as plain text.
     pub rules: Option<String>,
     /// The posting mode from now on.
@@ -62,6 +67,9 @@ pub enum Decision {
 
 impl Editor<'_, '_> {
     pub(crate) fn change(&mut self, change: CommunityChange) -> Result<()> {
+        if change.private == Some(!self.state()?.is_private()) {
+            return Err(CommunityError::Privacy);
+        }
         if let Some(name) = change.name.as_deref().map(name_of).transpose()?
             && name != self.state()?.name
         {
@@ -109,7 +117,7 @@ impl Editor<'_, '_> {
 
     /// A decision that lists what to keep would void the entries that this device has yet to fetch.
     fn require_history(&self) -> Result<()> {
-        match self.membership.backfill {
+        match self.membership()?.backfill {
             Some(_) => Err(CommunityError::NoHistory),
             None => Ok(()),
         }
@@ -143,22 +151,11 @@ impl Editor<'_, '_> {
             Decision::Ban { account, .. } if state.is_moderator(account) => {
                 Err(CommunityError::IsModerator)
             }
-            Decision::Ban { account, erase } => {
-                if !erase {
-                    self.require_history()?;
-                }
-                let mut kept = self
-                    .ledger
-                    .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
-                kept.retain(|one| !erase && matches!(one.entry.content.body, Body::Item { .. }));
-                let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
-                self.decide_all(
-                    keep.into_iter()
-                        .map(|keep| Body::Ban { account, keep })
-                        .collect(),
-                )
+            Decision::Ban { account, erase } => self.ban(account, erase),
+            Decision::Unban(account) => {
+                self.decide(Body::Unban { account })?;
+                self.share_keys(Rotation::Never)
             }
-            Decision::Unban(account) => self.decide(Body::Unban { account }),
             Decision::Remove(post) | Decision::Pin(post) if self.ledger.newest(post)?.is_none() => {
                 Err(CommunityError::NoPost)
             }
@@ -178,6 +175,27 @@ impl Editor<'_, '_> {
         }
     }
 
+    /// In a private community a ban also ends every link, since the banned member may have one.
+    fn ban(&mut self, account: Account, erase: bool) -> Result<()> {
+        let state = self.state()?;
+        if !erase || state.is_private() {
+            self.require_history()?;
+        }
+        if state.is_private() {
+            let links = Vec::from_iter(state.links.keys().copied());
+            links
+                .into_iter()
+                .try_for_each(|link| self.close_link(link))?;
+        }
+        let mut kept = self
+            .ledger
+            .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
+        kept.retain(|one| !erase && one.entry.content.body.is_item());
+        let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
+        let bans = keep.into_iter().map(|keep| Body::Ban { account, keep });
+        self.sign_with_new_keys(self.decisions(bans.collect())?)
+    }
+
     /// Ends an account's appointments, and keeps what it has decided so far. For the user, that is a resignation.
     fn dismiss(&mut self, account: Account) -> Result<()> {
         let state = self.state()?;
@@ -193,9 +211,15 @@ impl Editor<'_, '_> {
         }
         self.require_history()?;
         let own = self.appointment()?;
-        let written = self
+        let mut written = self
             .ledger
             .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
+        // A key that names a missing one stops all bans, so it must not outlast its maker.
+        written.retain(|one| {
+            !self
+                .graph()
+                .is_some_and(|graph| graph.is_dangling(one.entry.id))
+        });
         let mut all = Vec::new();
         for (&appointment, _) in ended {
             let kept = written
@@ -212,15 +236,37 @@ impl Editor<'_, '_> {
                 });
             }
         }
-        self.sign(all)
+        match account != self.own && self.require_keys().is_ok() {
+            // They may have shared the key in an entry that no longer counts.
+            true => self.sign_with_new_keys(all),
+            false => self.sign(all),
+        }
     }
 
     /// Authorizes a link. What its mirror needs stays out of the entry, which anyone can read.
-    pub(crate) fn create_link(&mut self, terms: &LinkTerms) -> Result<()> {
-        self.decide(Body::Link(LinkTerms {
+    pub(crate) fn create_link(&mut self, terms: &LinkTerms, ticket: Ticket) -> Result<()> {
+        let mut link = self.decisions(vec![Body::Link(LinkTerms {
             mirror: None,
             ..terms.clone()
-        }))
+        })])?;
+        let Some(graph) = self.graph() else {
+            return self.sign(link);
+        };
+        self.require_keys()?;
+        let membership = self.membership()?;
+        let psk = membership
+            .shared
+            .psk
+            .as_ref()
+            .filter(|_| membership.keys.keyring.has_heads(graph));
+        let access = graph.access(
+            &ticket.community_secret(),
+            psk.ok_or(CommunityError::NoKey)?,
+        )?;
+        link.iter_mut()
+            .for_each(|one| one.access = Some(access.clone()));
+        self.sign(link)?;
+        self.grant(&[access.key].into())
     }
 
     /// Ends the links that the user has revoked, and those that have admitted nobody new for a while. Their users
@@ -231,6 +277,7 @@ impl Editor<'_, '_> {
             return Ok(());
         }
         let late = self.ledger.now.saturating_sub(LATE_USES);
+        let mut rotation = Rotation::WhenDue;
         for terms in state.links.clone().into_values() {
             let row = self
                 .ledger
@@ -244,24 +291,38 @@ impl Editor<'_, '_> {
                     .select(&uses)?
                     .iter()
                     .all(|one| one.entry.date < late);
-            if terms.expires >= late && !is_used_up && row.is_none_or(|row| row.revoked.is_none()) {
-                continue;
+            let is_revoked = row.is_some_and(|row| row.revoked.is_some());
+            if is_revoked {
+                rotation = Rotation::Now;
             }
-            let tag = |body: Body| match body {
-                Body::Use { tag } => Some(tag),
-                _ => None,
-            };
-            let uses = self.ledger.select(&uses)?.into_iter();
-            let members: Vec<MessageId> =
-                uses.filter_map(|one| tag(one.entry.content.body)).collect();
-            let admit = (!members.is_empty()).then_some(Body::Admit { members });
-            self.decide_all(
-                admit
-                    .into_iter()
-                    .chain([Body::Revoke { link: terms.key }])
-                    .collect(),
-            )?;
+            if is_revoked || is_used_up || terms.expires < late {
+                self.close_link(terms.key)?;
+            }
         }
-        Ok(())
+        self.share_keys(rotation)
+    }
+
+    /// Admits a link's users, and revokes it. A private community admits only those whom it lists.
+    fn close_link(&mut self, link: Account) -> Result<()> {
+        let mut members = BTreeSet::<MessageId>::new();
+        if self.state()?.is_private() {
+            let mut all = self.member_key_entries()?;
+            all.retain(|one| one.content.pass.is_some_and(|pass| pass.link == link));
+            members.extend(
+                all.iter()
+                    .map(|one| member_tag(self.id, one.author, one.content.salt)),
+            );
+        } else {
+            for one in self.ledger.select(&Selection::Uses(link))? {
+                if let Body::Use { tag } = one.entry.content.body {
+                    members.insert(tag);
+                }
+            }
+        }
+        let members = Vec::from_iter(members);
+        let admissions = members.chunks(MAX_LISTED).map(|some| Body::Admit {
+            members: some.to_vec(),
+        });
+        self.decide_all(admissions.chain([Body::Revoke { link }]).collect())
     }
 }

@@ -73,14 +73,14 @@ fn served(reader: &Reader<'_>, id: Peer) -> Result<Option<CommunityRow>> {
     Ok(row.filter(|row| row.is_served))
 }
 
-/// The page of a community that a mirror keeps. It leaves out the accounts that the operator has blocked.
+/// The page of a public community that a mirror keeps. It leaves out the accounts that the operator has blocked.
 pub fn page(home: &Home, id: Peer, now: Millis) -> Result<Option<CommunityPage>> {
     let reader = home.store().read()?;
     let private = reader.private()?;
     let Some(row) = served(&reader, id)? else {
         return Ok(None);
     };
-    let Some(state) = ledger::state(private, &row)? else {
+    let Some(state) = ledger::state(private, &row)?.filter(|one| !one.is_private()) else {
         return Ok(None);
     };
     let load = |post| {

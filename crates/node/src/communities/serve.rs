@@ -8,7 +8,7 @@ use std::{
 
 use ourspace_e2ee::{
     community::{Body, Entry, Verdict},
-    group::GroupId,
+    group::{GroupId, LinkTerms},
 };
 use ourspace_protocol::{
     account::Account,
@@ -226,9 +226,13 @@ impl Call<'_> {
                 .and_then(|state| state.links.get(&key));
             let Some(terms) = terms else {
                 let all = ledger.select(&Selection::State)?;
-                let revoke = Body::Revoke { link: key };
+                // A ban ends a private community's links without a `revoke`.
+                let is_about_it = |body: &Body| match body {
+                    Body::Revoke { link } | Body::Link(LinkTerms { key: link, .. }) => *link == key,
+                    _ => false,
+                };
                 return Ok(Some(
-                    match all.iter().any(|one| one.entry.content.body == revoke) {
+                    match all.iter().any(|one| is_about_it(&one.entry.content.body)) {
                         true => Denial::Revoked,
                         false => Denial::NotFound,
                     },

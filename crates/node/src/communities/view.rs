@@ -18,7 +18,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ledger,
+    items, ledger,
     membership::{Membership, NotificationLevel},
     page,
     progress::HolderState,
@@ -58,9 +58,9 @@ pub enum MemberState {
     Refused,
     Member,
     Moderator,
-    /// They can read, but their link was revoked before a moderator saw them join.
+    /// Their link was revoked before a moderator saw them join. They can read a public community.
     NotAdmitted,
-    /// They can only read.
+    /// They can only read, and in a private community nothing new.
     Banned,
 }
 
@@ -84,6 +84,10 @@ pub struct CommunityView {
     pub id: Peer,
     /// Its name.
     pub name: String,
+    /// Whether it is end-to-end encrypted.
+    pub private: bool,
+    /// Whether this device lacks its newest key, so that it can neither read new posts nor write.
+    pub awaits_key: bool,
     /// Its description and rules, as plain text; may be empty.
     pub rules: String,
     /// Whether it has a picture.
@@ -125,6 +129,17 @@ pub struct CommunityView {
 }
 
 impl CommunityView {
+    /// What a new post's view would say of it.
+    #[must_use]
+    pub fn place(&self) -> InCommunity {
+        InCommunity {
+            id: self.id,
+            name: self.name.clone(),
+            private: self.private,
+            held: false,
+        }
+    }
+
     /// Whether the user may start a thread.
     #[must_use]
     pub fn may_post(&self) -> bool {
@@ -153,6 +168,9 @@ pub struct InCommunity {
     pub id: Peer,
     /// Its name.
     pub name: String,
+    /// Present if it is end-to-end encrypted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub private: bool,
     /// Present while the item waits for a moderator's approval.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub held: bool,
@@ -213,6 +231,8 @@ pub(crate) fn community(
     let mut view = CommunityView {
         id: row.id.peer(),
         name: membership.shared.name.clone(),
+        private: membership.shared.is_private,
+        awaits_key: false,
         rules: String::new(),
         picture: false,
         posting: PostingMode::Members,
@@ -244,6 +264,12 @@ pub(crate) fn community(
     let Some(state) = state else {
         return Ok(view);
     };
+    view.private = state.is_private();
+    view.awaits_key = state
+        .keys
+        .as_ref()
+        .is_some_and(|graph| !membership.keys.keyring.has_heads(graph))
+        && matches!(view.state, MemberState::Member | MemberState::Moderator);
     if state.is_moderator(own) {
         view.held = private.count_community_entries(row, &Selection::Held)?;
     }
@@ -285,8 +311,11 @@ pub(crate) fn members(
     let Some(state) = Community::of(row.id, &entries) else {
         return Ok(Vec::new());
     };
-    let stored = private.community_entries(row, &Selection::Members, usize::MAX)?;
-    entries.extend(stored.into_iter().map(|one| one.entry));
+    for selection in [Selection::Members, Selection::MemberKeys] {
+        let stored = private.community_entries(row, &selection, usize::MAX)?;
+        entries.extend(stored.into_iter().map(|one| one.entry));
+    }
+    let mut entries = items::decrypted(private, row, entries)?;
     entries.sort_by_key(|one| one.date);
     let signed = entries
         .iter()

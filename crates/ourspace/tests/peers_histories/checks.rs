@@ -15,6 +15,8 @@ pub(crate) struct Outcome {
     pub(crate) restored: usize,
     /// How often a link admitted a friend at once.
     pub(crate) joined: usize,
+    /// How often a banned friend could not read a post in the community.
+    pub(crate) kept_from_banned: usize,
 }
 
 pub(super) struct Removal {

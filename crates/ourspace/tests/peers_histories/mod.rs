@@ -1,15 +1,17 @@
-//! Random histories of an account with two devices, a mirror and three friends, all real processes. Three
+//! Random histories of an account with two devices, a mirror and three friends, all real processes. Four
 //! things hold in every history:
 //!
 //! - Nobody reads what was encrypted after their removal, unless the user has confirmed the old list, or the
 //!   device could not know and no node within reach had the removal.
 //! - What was there when a device said "safe" is there after a restore.
 //! - A link that its mirror has closed admits nobody, and nobody reads what preceded their join.
+//! - A banned member of a private community reads nothing from a device that knew of the ban, and the others read on.
 //!
 //! Only commands are used, so `cargo xtask compat` can show that the first two checks fail on release 0.4.0.
 
 mod checks;
 mod club;
+mod community;
 mod steps;
 mod world;
 
@@ -130,6 +132,20 @@ const COPY_WITH_A_REVOKED_LINK: &[Step] = &[
     Join(1),
 ];
 
+/// A device bans a member, and comes back from a copy that has the old key and does not know of the ban.
+const COPY_FROM_BEFORE_A_BAN: &[Step] = &[
+    Found,
+    Save(0),
+    On(0),
+    Ban(0, 1),
+    Write(0),
+    Idle(3),
+    PutBackCopy(0),
+    Write(0),
+    Ban(2, 2),
+    Write(2),
+];
+
 /// Plays a history with a program.
 #[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
@@ -187,6 +203,12 @@ fn a_copy_gets_its_lost_history_from_the_other_device_and_may_post() {
 #[test]
 fn a_copy_does_not_reopen_a_revoked_link() {
     assert_eq!(check(COPY_WITH_A_REVOKED_LINK).joined, 1);
+}
+
+#[test]
+fn a_copy_does_not_let_a_banned_member_back_in() {
+    let outcome = check(COPY_FROM_BEFORE_A_BAN);
+    assert!(outcome.kept_from_banned >= 3, "{outcome:?}");
 }
 
 #[test]

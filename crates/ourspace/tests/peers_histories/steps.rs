@@ -52,6 +52,11 @@ pub(crate) enum Step {
     Join(usize),
     /// The device revokes all links that it knows.
     Revoke(usize),
+    /// The user founds a private community. In the next two steps, device 2 is the friend who moderates it too.
+    Found,
+    Ban(usize, usize),
+    /// A post in that community.
+    Write(usize),
     MirrorOff,
     MirrorOn,
     MirrorSave,
@@ -113,6 +118,16 @@ pub(super) fn random(random: &mut Random, count: usize) -> Vec<Step> {
         at += 1 + random.below(3);
         steps.insert(at, step(random.below(2)));
     }
+    let mut at = 0;
+    for is_ban in [false, true, false, true, false, false] {
+        at += 1 + random.below(4);
+        let step = match is_ban {
+            true => Step::Ban(random.below(3), 1 + random.below(2)),
+            false => Step::Write(random.below(3)),
+        };
+        steps.insert(at.min(steps.len()), step);
+    }
+    steps.insert(0, Step::Found);
     steps.extend([Step::Post(0), Step::Post(1), Step::Sync(worker)]);
     steps.extend([Step::RestoreFromMirror(worker), Step::Post(worker)]);
     steps
@@ -145,6 +160,9 @@ impl World {
             Step::Invite(at) => self.invite(at),
             Step::Join(at) => self.join(at),
             Step::Revoke(at) => self.revoke(at),
+            Step::Found => self.found(),
+            Step::Ban(at, friend) => self.ban(at, friend),
+            Step::Write(at) => drop(self.write(at)),
             Step::MirrorOff => self.mirror.kill(),
             Step::MirrorOn => self.start_mirror(),
             Step::MirrorSave => self.save_mirror("saved"),

@@ -16,6 +16,7 @@ use serde_json::Value;
 use super::{
     checks::{Checks, Outcome, Removal, Texts},
     club::Club,
+    community::Community,
 };
 use crate::{
     chain::{list, text},
@@ -133,6 +134,7 @@ pub(super) struct World {
     pub(super) mirror: Host,
     pub(super) checks: Checks,
     pub(super) club: Club,
+    pub(super) community: Community,
     texts: usize,
     days: u64,
     /// Reserves the ports after its own, which are below those that the system hands out.
@@ -171,6 +173,7 @@ impl World {
             mirror,
             checks: Checks::default(),
             club: Club::default(),
+            community: Community::default(),
             texts: 0,
             days: 0,
             _ports: ports,
@@ -384,6 +387,7 @@ impl World {
             self.checks.read(at, &friend.posts(&account));
         }
         self.check_club();
+        self.check_community();
         std::mem::take(&mut self.checks.outcome)
     }
 }

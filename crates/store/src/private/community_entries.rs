@@ -9,7 +9,6 @@ use ourspace_e2ee::{
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
-    feed::check::forms::media_cid,
     host::community::{EntryId, Position, STATE_BUCKET, SUM_MASK, summand},
     time::Millis,
 };
@@ -35,6 +34,7 @@ pub enum EntryKind {
     Member = 4,
     Use = 5,
     Unknown = 6,
+    MemberKey = 7,
 }
 
 impl EntryKind {
@@ -43,7 +43,9 @@ impl EntryKind {
         match &entry.content.body {
             body if body.is_state() => Self::State,
             Body::Item { item } if item.kind.is_post() => Self::Post,
-            Body::Item { .. } => Self::Reaction,
+            Body::SealedItem(header) if header.kind.is_post() => Self::Post,
+            Body::Item { .. } | Body::SealedItem(_) => Self::Reaction,
+            Body::MemberKey { .. } => Self::MemberKey,
             Body::Remove { .. } | Body::Delete { .. } => Self::Erasure,
             Body::Member { .. } => Self::Member,
             Body::Use { .. } => Self::Use,
@@ -90,6 +92,8 @@ pub enum Selection {
     Uses(Account),
     /// All `member` entries, and one shown post of each author.
     Members,
+    /// The `member_key` entries of a private community.
+    MemberKeys,
     Held,
     /// The held and the refused ones.
     NotShown,
@@ -154,6 +158,7 @@ impl Selection {
                 "NULL",
                 vec![],
             ),
+            Self::MemberKeys => ("kind = 7 AND +verdict < 2", "NULL", vec![]),
             Self::Held => ("verdict > 0 AND verdict = 1", "+date", vec![]),
             Self::NotShown => ("verdict > 0", "NULL", vec![]),
             Self::RefusedBefore(time) => (
@@ -181,12 +186,8 @@ fn entry_of(row: &Row<'_>) -> Result<StoredEntry> {
 }
 
 fn files(entry: &Entry) -> Vec<Cid> {
-    let Body::Item { item } = &entry.content.body else {
-        return Vec::new();
-    };
-    item.files()
-        .filter_map(|file| media_cid(&file.path)?.parse().ok())
-        .collect()
+    let header = entry.content.body.header();
+    header.map(|header| header.files).unwrap_or_default()
 }
 
 #[doc(hidden)]

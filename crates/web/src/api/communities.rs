@@ -44,7 +44,7 @@ pub(super) const ROUTES: &[Route] = &[
         changing(
             "POST",
             "/communities",
-            "Found a public community. `name` is required. Post in it with the audience `community:ID`, and invite to it with `POST /invitations`.",
+            "Found a community. `name` is required. Post in it with the audience `community:ID`, and invite to it with `POST /invitations`.",
             create,
         ),
         "community_change",

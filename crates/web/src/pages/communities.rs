@@ -52,6 +52,7 @@ impl From<CommunityError> for PageError {
             CommunityError::Banned => "community-banned",
             CommunityError::NotAdmitted => "community-not-admitted",
             CommunityError::NotSynced => "community-joining",
+            CommunityError::NoKey => "community-awaits-key",
             CommunityError::NoHistory => "community-loading",
             CommunityError::NotModerator => "community-not-moderator",
             CommunityError::NotSenior => "community-not-senior",
@@ -72,9 +73,12 @@ fn obstacle(community: &CommunityView) -> Option<&'static str> {
     match community.state {
         MemberState::Joining => Some("community-joining"),
         MemberState::Refused => community.refusal.map(invitation::denial_key),
+        MemberState::Banned if community.private => Some("community-banned-private"),
         MemberState::NotAdmitted => Some("community-not-admitted"),
         MemberState::Banned => Some("community-banned"),
-        MemberState::Member | MemberState::Moderator => None,
+        MemberState::Member | MemberState::Moderator => {
+            community.awaits_key.then_some("community-awaits-key")
+        }
     }
 }
 
@@ -98,11 +102,20 @@ fn list(request: &PageRequest) -> PageResult {
 struct New {
     name: String,
     rules: Option<String>,
+    private: Option<bool>,
 }
 
-fn create(request: &PageRequest, Form(New { name, rules }): Form<New>) -> PageResult {
+fn create(
+    request: &PageRequest,
+    Form(New {
+        name,
+        rules,
+        private,
+    }): Form<New>,
+) -> PageResult {
     let change = CommunityChange {
         rules,
+        private,
         ..CommunityChange::default()
     };
     Ok(go(&path(
@@ -207,7 +220,7 @@ fn page(request: &PageRequest, Path(id): Path<Peer>, Query(params): Query<Params
         }
     }
     let mut shell = request.shell(&view, "people", community.name.clone())?;
-    shell.typed.community = Some((id, community.name.clone()));
+    shell.typed.community = Some(community.place());
     html(&Page {
         shell,
         community,

@@ -207,6 +207,7 @@ fn change(request: &PageRequest, Path(id): Path<Peer>, Form(form): Form<Changed>
         communities.set_picture(id, None)?;
     }
     let change = CommunityChange {
+        private: None,
         name: form.name,
         rules: form.rules,
         posting: form.posting,

@@ -116,7 +116,7 @@ fn sheet(
     let mut shell = request.shell(&view, "write", title)?;
     shell.typed.thread = post.as_ref().and_then(|post| post.audience.clone());
     let within = post.as_ref().and_then(|post| post.community.clone());
-    shell.typed.community = within.map(|one| (one.place.id, one.place.name));
+    shell.typed.community = within.map(|one| one.place);
     Ok(Page {
         shell,
         about: post,
@@ -133,7 +133,7 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> PageResult {
     let mut page = sheet(request, about)?;
     // A rejected post for a community must not come back as one for the feed.
     if let Some(id) = community(form)? {
-        page.shell.typed.community = Some((id, request.snapshot()?.community(id)?.name));
+        page.shell.typed.community = Some(request.snapshot()?.community(id)?.place());
     }
     let (status, why) = error.said(request.words);
     page.error = Some(why);

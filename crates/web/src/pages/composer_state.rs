@@ -1,7 +1,6 @@
 //! The state of the composer.
 
-use ourspace_node::foreign::Network;
-use ourspace_protocol::tox::Peer;
+use ourspace_node::{communities::InCommunity, foreign::Network};
 
 /// What was typed into the composer, and the choices that it offers.
 #[derive(Clone, Debug, Default)]
@@ -14,8 +13,8 @@ pub(super) struct Typed {
     pub(super) groups: Vec<String>,
     /// The audience of the encrypted thread that is replied to.
     pub(super) thread: Option<String>,
-    /// The ID and the name of the community that the post or reply is for.
-    pub(super) community: Option<(Peer, String)>,
+    /// The community that the post or reply is for.
+    pub(super) community: Option<InCommunity>,
     /// The number of friends that the user has yet to confirm.
     pub(super) unconfirmed: usize,
     /// Whether the timeline warns that a friends-only post would have no readers.

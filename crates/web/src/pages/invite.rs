@@ -54,6 +54,7 @@ struct Page {
     group: Option<Peer>,
     /// Whether `group` is a community.
     is_community: bool,
+    is_private: bool,
     /// The open links to the group, or for friends.
     links: Vec<OpenLink>,
     requests: Vec<Person>,
@@ -247,6 +248,7 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
                 shell,
                 group,
                 is_community: community.is_some(),
+                is_private: community.as_ref().is_some_and(|one| one.private),
                 links,
                 places,
                 invite,

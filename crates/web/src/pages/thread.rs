@@ -147,10 +147,7 @@ pub(super) fn thread(
     }
     let mut shell = request.shell(&view, "", title(request.words, root.as_ref()))?;
     shell.typed.thread = view.audience(requested.0, requested.1)?;
-    shell.typed.community = view
-        .snapshot
-        .community_of(requested)?
-        .map(|one| (one.id, one.name));
+    shell.typed.community = view.snapshot.community_of(requested)?;
     html(&Page {
         shell,
         root,

@@ -250,6 +250,8 @@ impl Exchange<'_> {
         let summary = self.remote.summary;
         if let Some(entry) = membership.joining {
             self.join(entry).await?;
+        } else if membership.keys.owes_key && progress.has_state {
+            self.node.communities().introduce(self.id)?;
         } else if summary.is_some_and(|one| one.sum == row.sum && row.sum != 0) {
             return self.agree(&membership, &row, progress, !unsent.is_empty());
         } else if self.remote.is_new_holder(&row) {

@@ -6,7 +6,6 @@ use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
     backoff::Backoff,
     dag::Cid,
-    feed::check::forms,
     host::{
         Blob,
         community::{Action, FILE_BYTES, PAGE_BYTES, Rejection},
@@ -150,36 +149,27 @@ impl Exchange<'_> {
 }
 
 impl Communities<'_> {
-    /// The CID of the file at an item's path, and the communities whose entries name it.
-    fn with_file(
-        self,
-        path: &str,
-    ) -> std::result::Result<Option<(Cid, Vec<CommunityRow>)>, StoreError> {
-        let cid = forms::media_cid(path).filter(|_| forms::media_path(path).is_ok());
-        let Some(cid) = cid.and_then(|cid| cid.parse().ok()) else {
-            return Ok(None);
-        };
-        let all = self
-            .0
+    /// The communities whose entries name a file.
+    fn with_file(self, cid: Cid) -> std::result::Result<Vec<CommunityRow>, StoreError> {
+        self.0
             .home()
             .store()
             .read()?
             .private()?
-            .communities_with_file(cid)?;
-        Ok((!all.is_empty()).then_some((cid, all)))
+            .communities_with_file(cid)
     }
 
-    /// Whether a path is that of a file in one of the user's communities.
+    /// Whether a file, or the ciphertext of one, is in one of the user's communities.
     #[must_use]
-    pub fn names_file(self, path: &str) -> bool {
-        matches!(self.with_file(path), Ok(Some(_)))
+    pub fn names_file(self, cid: Cid) -> bool {
+        self.with_file(cid).is_ok_and(|all| !all.is_empty())
     }
 
     /// Opens such a file, and first downloads it if necessary. `None` if no holder within reach has it.
     ///
     /// It blocks its thread, although it is `async`.
-    pub async fn open_file(self, path: &str) -> Option<KeptFile> {
-        let (cid, rows) = self.with_file(path).ok()??;
+    pub async fn open_file(self, cid: Cid) -> Option<KeptFile> {
+        let rows = self.with_file(cid).ok().filter(|all| !all.is_empty())?;
         let stored = || self.0.home().store().read().ok()?.file(cid).ok()?;
         if let Some(file) = stored() {
             return Some(file);

@@ -18,10 +18,9 @@ mod serve;
 pub(crate) mod sync;
 
 use ourspace_e2ee::{
-    chat::MessageId,
     community::{Body, Presence},
     group::GroupId,
-    post::PostId,
+    post::{FileKeys, PostId},
 };
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
@@ -36,13 +35,13 @@ use crate::{
     communities::{
         CommunityChange, CommunityError, CommunityOptions, CommunityView, Decision, MemberState,
         editor::Editor,
+        keys::Rotation,
         membership::{self, Membership, id_of},
     },
-    hosting::{HostCall, NodeAddresses, client},
+    hosting::{HostCall, HostError, NodeAddresses, client},
     identity::Identity,
     messages::groups::manage::shrink,
     publishing::{
-        attach,
         compose::{self, Draft, Edit, EditOptions, Posted},
         publish::{PublishError, Published},
     },
@@ -91,6 +90,7 @@ impl Communities<'_> {
             // A revoked device must not get a head start on the running node's next check.
             if editor.may_act_unasked()? {
                 editor.revoke_devices()?;
+                editor.publish_key()?;
             }
             job(&mut editor)
         })
@@ -105,15 +105,15 @@ impl Communities<'_> {
         self.0.snapshot()?.community(id)
     }
 
-    /// Founds a public community. The change may leave out its name.
+    /// Founds a community. The change may leave out its name.
     pub fn create(self, name: &str, change: CommunityChange) -> Result<CommunityView> {
         let identity = Identity::load(self.0.home())?;
-        let salt = MessageId(attach::rng()?.bytes());
         let now = self.0.safe_time();
         let id = self.write(|writer| {
-            let mut editor = Editor::create(writer, &identity, name, salt, now)?;
+            let mut editor =
+                Editor::create(writer, &identity, name, change.private == Some(true), now)?;
             editor.change(change)?;
-            Ok(editor.membership.id)
+            Ok(editor.id)
         })?;
         self.0.snapshot()?.community(id.peer())
     }
@@ -139,7 +139,7 @@ impl Communities<'_> {
     pub fn set_options(self, id: Peer, options: CommunityOptions) -> Result<CommunityView> {
         self.edited(id, |editor| {
             let private = editor.ledger.writer.private();
-            Membership::update(private, editor.membership.id, |one| {
+            Membership::update(private, editor.id, |one| {
                 let shared = &mut one.shared;
                 shared.in_home = options.in_home.unwrap_or(shared.in_home);
                 shared.notifications = options.notifications.unwrap_or(shared.notifications);
@@ -164,6 +164,7 @@ impl Communities<'_> {
                 && editor.is_named()?
             {
                 editor.set_presence(Presence::Left)?;
+                editor.withdraw_keys()?;
             }
             if view.state == MemberState::Moderator && !is_alone {
                 editor.apply(Decision::Dismiss(editor.own))?;
@@ -212,12 +213,16 @@ impl Communities<'_> {
         id: GroupId,
         mut draft: Draft,
         stage: Option<Stage<'_>>,
+        keys: &FileKeys,
     ) -> Result<Posted> {
-        self.0.add_mentions(&draft.text, &mut draft.labels.mentions);
+        // A DNS query would reveal a name in an encrypted post.
+        if !membership::is_private(self.0.home().store().read()?.private()?, id)? {
+            self.0.add_mentions(&draft.text, &mut draft.labels.mentions);
+        }
         compose::hide_placeholders(self.0.home(), &mut draft)?;
         // A device that has yet to get its feed must fail before it posts.
         self.0.unchanged_feed().map_err(PublishError::from)?;
-        let (item, is_new) = self.edit(id, |editor| editor.post(draft, stage))?;
+        let (item, is_new) = self.edit(id, |editor| editor.post(draft, stage, keys))?;
         self.posted(item, is_new)
     }
 
@@ -283,11 +288,23 @@ impl Communities<'_> {
                 editor.announce(peer, addresses)?;
             }
             editor.revoke_devices()?;
-            if is_synced {
-                editor.close_links()?;
+            editor.publish_key()?;
+            match is_synced {
+                true => editor.close_links(),
+                false => editor.share_keys(Rotation::Never),
             }
-            Ok(())
         })
+    }
+
+    /// Publishes the member key of a user who has just joined. If that fails, [`Self::maintain`] tries again.
+    pub(super) fn introduce(self, id: GroupId) -> std::result::Result<(), HostError> {
+        if let Err(error) = self.edit(id, |editor| editor.publish_key()) {
+            tracing::debug!(%error, "could not publish a member key");
+        }
+        let done = |one: &mut Membership| one.keys.owes_key = false;
+        self.0
+            .home()
+            .write(|writer| Ok(Membership::update(writer.private(), id, done)?))
     }
 
     /// Does what is due about all communities, whether or not a peer is within reach.

@@ -12,7 +12,7 @@ use crate::{
     api::{NameQuery, Snapshot},
     communities::{
         CommunityError, CommunityMember, CommunityView, InCommunity, items, ledger,
-        membership::{Membership, id_of},
+        membership::{self, Membership, id_of},
         view,
     },
     hosting::client,
@@ -62,7 +62,10 @@ impl Snapshot<'_> {
         let (membership, row) = self.membership(id)?;
         let mut view = view::community(&self.reader, self.own, &membership, &row, self.now)?;
         let mut hosts = client::for_links(&self.reader)?.into_iter();
-        let origin = hosts.find_map(|host| host.web_origin().filter(|_| host.response.calls));
+        let origin = hosts.find_map(|host| {
+            host.web_origin()
+                .filter(|_| host.response.calls && !view.private)
+        });
         view.page = origin.map(|origin| format!("{origin}/c/{id}/"));
         Ok(view)
     }
@@ -172,7 +175,12 @@ impl Snapshot<'_> {
             _ => None,
         };
         let all = private.community_entries(&row, &Selection::Held, MAX_HELD)?;
-        Ok(all.into_iter().filter_map(|one| hit(one.entry)).collect())
+        let all = items::decrypted(
+            private,
+            &row,
+            all.into_iter().map(|one| one.entry).collect(),
+        )?;
+        Ok(all.into_iter().filter_map(hit).collect())
     }
 
     /// The community that an item is in.
@@ -190,6 +198,7 @@ impl Snapshot<'_> {
                     .is_some_and(|one| one.verdict == Verdict::Held);
             Ok(Some(InCommunity {
                 id: row.id.peer(),
+                private: membership::is_private(private, row.id)?,
                 name: row.name,
                 held,
             }))

@@ -65,6 +65,7 @@ impl Invitations<'_> {
                 membership::forget(writer, *id)?;
             }
             let mut new = known.unwrap_or(Membership::new(*id, name, now));
+            new.shared.is_private |= invitation.is_private;
             new.set_addresses(addresses.collect());
             use_link(&mut new, self.0.account(), invitation.ticket, &mut rng, now)
                 .map_err(FriendError::from)?;
@@ -180,11 +181,12 @@ impl Invitations<'_> {
                 None => Ok(()),
             };
         }
-        if self
-            .community(Some(id))?
-            .is_some_and(|view| view.join_button)
-        {
-            return Ok(());
+        match self.community(Some(id))? {
+            Some(view) if view.private => {
+                return Err(InvitationError::Community(CommunityError::NoPage));
+            }
+            Some(view) if view.join_button => return Ok(()),
+            _ => {}
         }
         let options = LinkOptions {
             lifetime: Some(MAX_LIFETIME),

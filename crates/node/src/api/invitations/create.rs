@@ -245,6 +245,9 @@ impl Invitations<'_> {
         self.check_admin(options.group)?;
         let community = self.moderated(options.group)?;
         let is_community = community.is_some();
+        let is_private = self
+            .community(options.group)?
+            .is_some_and(|view| view.private);
         if is_community && options.approve {
             return Err(InvitationError::CommunityApproval);
         }
@@ -278,6 +281,7 @@ impl Invitations<'_> {
             ticket,
             group: group.clone(),
             is_community,
+            is_private,
         };
         drop(reader);
 
@@ -318,7 +322,7 @@ impl Invitations<'_> {
                 Form::Web(_) => None,
             },
         });
-        self.store_new(&row, now).map(|()| row.terms.id)
+        self.store_new(&row, ticket, now).map(|()| row.terms.id)
     }
 
     /// The long form of a new link, and the form that its mirror keeps.
@@ -376,10 +380,10 @@ impl Invitations<'_> {
     }
 
     /// Stores a new link, and for a group or a community signs its authorization.
-    fn store_new(self, row: &ManagedLink, now: Millis) -> Result<()> {
+    fn store_new(self, row: &ManagedLink, ticket: Ticket, now: Millis) -> Result<()> {
         if let Some(id) = row.group.filter(|_| row.is_community) {
             let created = self.0.communities().edit(id, |editor| {
-                editor.create_link(&row.terms)?;
+                editor.create_link(&row.terms, ticket)?;
                 Ok(editor.ledger.writer.private().put_document(row)?)
             });
             return created.map_err(InvitationError::Community);

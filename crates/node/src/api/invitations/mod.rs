@@ -92,7 +92,7 @@ pub enum InvitationError {
     GroupHistory,
     /// A community's link was to need approval.
     #[error(
-        "anyone can read a public community, so its links need no approval; to hold a newcomer's first post, run `ourspace community edit ID --posting approved`"
+        "anyone with a community's link can read it, so the link cannot ask for approval; to hold a newcomer's first post, run `ourspace community edit ID --posting approved`"
     )]
     CommunityApproval,
     /// A Join button needs a short link.
@@ -154,6 +154,9 @@ pub struct InvitationView {
     /// The community's ID, if it is an invitation to one. `group` is then null.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub community: Option<Peer>,
+    /// Present if the link says that its community is end-to-end encrypted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub private: bool,
     /// The name of the group or community.
     pub group_name: Option<String>,
     /// How far it has come.
@@ -298,6 +301,7 @@ impl Invitations<'_> {
             display_name: known.unwrap_or(invitation.name),
             group: group.filter(|_| !invitation.is_community),
             community: group.filter(|_| invitation.is_community),
+            private: invitation.is_private,
             group_name,
             state,
             refusal,

@@ -5,11 +5,7 @@ use std::collections::BTreeMap;
 use ourspace_e2ee::chat::MessageId;
 use ourspace_protocol::feed::model::{Item, ItemId};
 use ourspace_store::Store;
-use ourspace_testkit::{
-    communities::{Cast, SALT},
-    random::Random,
-    signing::NOW,
-};
+use ourspace_testkit::{communities::Cast, random::Random, signing::NOW};
 use tempfile::TempDir;
 
 use super::*;
@@ -131,7 +127,7 @@ fn a_member_stores_32_mb_and_more_after_deleting() {
         draft.sign()
     };
     holder.with(|ledger| {
-        receive(ledger, &[cast.draft(0, Body::Create { salt: SALT }).sign()])?;
+        receive(ledger, &[cast.creation().sign()])?;
         let mut count = 0;
         while count < 1_000 && receive(ledger, &[post(count)])?.is_none() {
             count += 1;

@@ -3,7 +3,7 @@
 use ourspace_e2ee::{
     Invalid,
     file::Cipher,
-    post::{self, Opened, Post, PostId},
+    post::{self, FileKeys, Opened, PostId},
 };
 use ourspace_protocol::{
     account::Account,
@@ -52,7 +52,11 @@ pub(super) fn receive(
     if writer.denies_account(author)? {
         return Ok(Ok(CarrierState::Done));
     }
-    private.put_files(id, feed, &files(&opened.post, feed))?;
+    private.put_files(
+        id,
+        feed,
+        &files(&opened.post.item, &opened.post.files, feed),
+    )?;
     let mut row = merge(old, opened, (feed, carrier.id));
     row.relay_due = root.0 == own && author != own && row.direct && !is_relayed(private, &row)?;
     private.put_item(&row)?;
@@ -78,9 +82,10 @@ pub(super) fn receive(
     Ok(Ok(CarrierState::Done))
 }
 
-fn files(post: &Post, feed: Account) -> Vec<PrivateFile> {
-    let files = post.item.files().filter_map(|file| {
-        let key = post.files.get(&file.path)?;
+/// The rows of an item's encrypted files.
+pub(crate) fn files(item: &Item, keys: &FileKeys, feed: Account) -> Vec<PrivateFile> {
+    let files = item.files().filter_map(|file| {
+        let key = keys.get(&file.path)?;
         Some(PrivateFile {
             path: file.path.clone(),
             feed,

@@ -30,7 +30,8 @@ use crate::{
   ourspace post --community \"Town choir\" \"Who has the scores?\"
   ourspace timeline --community \"Town choir\"
 
-ID is a community's ID (at least the first 4 characters) or name. Anyone who has its ID can read a community.
+ID is a community's ID (at least the first 4 characters) or name. Anyone who has its ID can read a public community.
+A private one is end-to-end encrypted; its mirrors see who its members are and when they post.
 With no command, lists yours.")]
 pub(crate) struct Arguments {
     #[command(subcommand)]
@@ -39,10 +40,13 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Found a public community
+    /// Found a community
     Create {
         /// Its name
         name: String,
+        /// Encrypt it end to end, so that only members and those with a link can read it
+        #[arg(long)]
+        private: bool,
         #[command(flatten)]
         fields: Fields,
     },
@@ -50,7 +54,7 @@ enum Command {
     List,
     /// Show a community's rules, moderators, pinned posts and chats
     Show(Id),
-    /// List the members who have posted or chosen to show
+    /// List the members; in a public community, those who have posted or chosen to show
     Members(Id),
     /// Search a community's posts and replies
     Search {
@@ -110,7 +114,7 @@ impl Fields {
             name,
             rules: self.rules,
             posting: self.posting,
-            chats: None,
+            ..CommunityChange::default()
         }
     }
 }
@@ -130,11 +134,23 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let communities = node.communities();
     let find = |id: &Id| find(&node, &id.community);
     match arguments.command.unwrap_or(Command::List) {
-        Command::Create { name, fields } => {
+        Command::Create {
+            name,
+            private,
+            fields,
+        } => {
             context.signing_time()?;
-            let view = communities.create(&name, fields.into_change(None))?;
+            let change = CommunityChange {
+                private: Some(private),
+                ..fields.into_change(None)
+            };
+            let view = communities.create(&name, change)?;
+            let readers = match private {
+                true => "only its members and anyone who has a link to it can read it",
+                false => "anyone who has its ID can read it",
+            };
             let text = format!(
-                "created {}\nanyone who has its ID can read it; invite people with `ourspace invite create --community ID`",
+                "created {}\n{readers}; invite people with `ourspace invite create --community ID`",
                 summary(&view)
             );
             context.output.done(&view, &text)?;
@@ -208,12 +224,20 @@ fn summary(view: &CommunityView) -> String {
     let state = match view.state {
         MemberState::Joining => "waiting for a node that keeps it; keep yours running",
         MemberState::Refused => &view.refusal.map(|one| one.to_string()).unwrap_or_default(),
+        _ if view.awaits_key => {
+            "waiting for its newest key, which comes when a moderator is online"
+        }
+        MemberState::NotAdmitted if view.private => {
+            "your link is no longer valid; ask for a new one"
+        }
+        MemberState::Banned if view.private => "you are banned, and get no new posts",
         MemberState::Member => "you are a member",
         MemberState::Moderator => "you are a moderator",
         MemberState::NotAdmitted => "your link is no longer valid; ask for a new one to post",
         MemberState::Banned => "you are banned, and can only read",
     };
-    format!("{}  {}\n  {state}", view.id, harmless(&view.name))
+    let kind = if view.private { "  (private)" } else { "" };
+    format!("{}  {}{kind}\n  {state}", view.id, harmless(&view.name))
 }
 
 fn describe(view: &CommunityView) -> String {

@@ -58,7 +58,7 @@ pub(super) enum Command {
     Pin(Post),
     /// Unpin a post
     Unpin(Post),
-    /// Stop an account from posting, replying and liking
+    /// Stop an account from posting, replying and liking; in a private community also from reading, which revokes all links
     Ban {
         #[command(flatten)]
         member: Member,

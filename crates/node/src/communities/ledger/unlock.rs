@@ -1,0 +1,92 @@
+//! Learns the keys of a private community, and shows what has waited for them (spec 19.10).
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::community::{Entry, KeyId};
+use ourspace_store::Selection;
+
+use super::{BATCH, Ledger, Result, state};
+use crate::communities::membership::Membership;
+
+impl Ledger<'_, '_> {
+    /// Opens the slots that are for the user or their link.
+    pub(crate) fn unlock(&mut self) -> Result<()> {
+        let Some((reader, community)) = self.reader.as_ref().zip(self.state.as_ref()) else {
+            return Ok(());
+        };
+        let mut shared = reader.membership.shared.clone();
+        let mut keyring = reader.membership.keys.keyring.clone();
+        let mut new = BTreeSet::new();
+        shared.is_private = community.is_private();
+        if let Some(graph) = &community.keys {
+            let link = shared.link_secret.as_ref();
+            shared.psk = shared.psk.take().or_else(|| graph.psk(link?));
+            let secrets = Vec::from_iter(shared.secrets.iter().chain(link).cloned());
+            new.extend(
+                shared
+                    .psk
+                    .iter()
+                    .flat_map(|psk| keyring.learn(graph, psk, &secrets)),
+            );
+        }
+        if new.is_empty() && shared == reader.membership.shared {
+            return Ok(());
+        }
+        let mut locked_after = None;
+        self.change_membership(|one| {
+            one.shared.is_private = shared.is_private;
+            one.shared.psk = shared.psk;
+            one.keys.keyring = keyring;
+            locked_after = one.keys.locked_after.take();
+        })?;
+        self.state = state(self.writer.private(), &self.row)?;
+        self.describe()?;
+        locked_after.map_or(Ok(()), |after| self.show_unlocked(after, &new))
+    }
+
+    /// Shows the items after a position in the log that some new keys decrypt.
+    fn show_unlocked(&self, mut after: u64, new: &BTreeSet<KeyId>) -> Result<()> {
+        let private = self.writer.private();
+        let mut first_locked = None;
+        loop {
+            let some = private.community_entries(&self.row, &Selection::Log(after), BATCH)?;
+            if some.is_empty() {
+                return first_locked.map_or(Ok(()), |after| self.note_locked_after(after));
+            }
+            for one in some {
+                let mut keys = one.entry.content.sealed.iter().flat_map(|one| &one.keys);
+                if self.is_locked(&one.entry) {
+                    first_locked = first_locked.or(Some(after));
+                } else if let Some(post) = one.entry.post()
+                    && keys.any(|id| new.contains(id))
+                {
+                    self.refresh(post)?;
+                }
+                after = one.position;
+            }
+        }
+    }
+
+    fn is_locked(&self, entry: &Entry) -> bool {
+        let reader = self
+            .reader
+            .as_ref()
+            .filter(|_| entry.content.body.is_item());
+        reader.is_some_and(|reader| !reader.membership.keys.keyring.can_open(entry))
+    }
+
+    /// Remembers an item that this transaction has added to the log, if one of its keys is missing.
+    pub(super) fn note_if_locked(&self, entry: &Entry) -> Result<()> {
+        match self.is_locked(entry) {
+            true => self.note_locked_after(self.row.last),
+            false => Ok(()),
+        }
+    }
+
+    fn note_locked_after(&self, position: u64) -> Result<()> {
+        Membership::update(self.writer.private(), self.row.id, |one| {
+            let old = one.keys.locked_after.unwrap_or(position);
+            one.keys.locked_after = Some(old.min(position));
+        })
+    }
+}
