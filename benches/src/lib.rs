@@ -14,6 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use anyhow::Context as _;
 use rustix::time::{ClockId, clock_gettime};
 
 /// In-process measurements use the same allocator as the binary.
@@ -95,6 +96,17 @@ pub fn memory() -> (u64, u64) {
     };
     let bytes = |name: &str| line(name).unwrap_or(0) * 1024;
     (bytes("VmRSS:"), bytes("VmHWM:"))
+}
+
+/// The bytes that have crossed the loopback interface.
+///
+/// # Errors
+/// If the system does not count them.
+pub fn loopback_bytes() -> anyhow::Result<f64> {
+    let table = fs::read_to_string("/proc/net/dev")?;
+    let row = table.lines().find_map(|row| row.trim().strip_prefix("lo:"));
+    let received = row.and_then(|row| row.split_whitespace().next());
+    Ok(received.context("no loopback interface")?.parse()?)
 }
 
 /// The median, or NaN if `values` is empty.

@@ -120,6 +120,7 @@ CONTENT = fields(
     {"community": GROUP_ID, "body": BODY},
     **{"under": ID, "pass": PASS, "salt": ID, "name": parse_name, "round": U32},
     **PRIVATE_KEYS,
+    hints=at_most(10, encoded(8)),
 )
 
 

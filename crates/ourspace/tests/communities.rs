@@ -234,6 +234,7 @@ fn members_post_reply_like_vote_and_search_without_following_each_other() {
         .run(&["delete", poll, text(&event["uri"]), "--yes"])
         .ok();
     show(&[&ada, &bob, &cy], id, &["Edited"]);
+    until("the cancellation", || is_notified(&cy, "event_canceled"));
     refuses(&bob.shell, &["repost", first], "cannot be reposted");
     refuses(
         &bob.shell,

@@ -162,7 +162,8 @@ fn a_mirror_that_comes_back_from_an_old_copy_is_filled_again() {
     mirror.shell.run_options.push(format!("--node-port={port}"));
     let mut ada = member_of(&mirror, "Ada");
     let id = &found(&ada);
-    let url = &link(&ada, id);
+    // A short link names the port of the mirror's web server, which changes with a restart.
+    let url = &create(&ada, &["--community", id])["link"];
     let mut bob = person("Bob");
     join(&bob, url);
     post(&ada, id, "Before the copy");

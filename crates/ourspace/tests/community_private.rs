@@ -1,5 +1,7 @@
 //! Private communities, which mirrors keep and cannot read.
 
+use std::fs;
+
 use serde_json::json;
 
 use crate::{
@@ -14,6 +16,7 @@ use crate::{
     messages::{second_device, without_tox},
     nodes::{Node, until},
     owner::device,
+    peers_disk::wav,
 };
 
 pub(crate) fn found(node: &Node) -> String {
@@ -218,6 +221,33 @@ fn the_keys_reach_another_device_and_a_restored_one_but_not_a_revoked_one() {
         passes(&restored, id, &phone);
         !reads(&phone)
     });
+}
+
+#[test]
+fn a_post_has_28_000_bytes_and_a_file_24_mb() {
+    let ada = person("Ada");
+    let id = &found(&ada);
+    post(&ada, id, &"x".repeat(28_000));
+    refuses(
+        &ada.shell,
+        &["post", "--community", id, &"x".repeat(30_000)],
+        "28,000 in a private one",
+    );
+    let file = ada.shell.folder().join("a.wav");
+    let words = [
+        "post",
+        "--community",
+        id,
+        "Scores",
+        "--media",
+        file.to_str().unwrap(),
+    ];
+    let write = |size| fs::write(&file, wav(&vec![1; size])).unwrap();
+    write(24_000_000);
+    ada.shell.run(&words).ok();
+    write(24_900_000);
+    refuses(&ada.shell, &words, "24 MB in a private one");
+    assert_eq!(posts(&ada, id).len(), 2);
 }
 
 #[test]

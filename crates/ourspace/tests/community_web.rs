@@ -84,6 +84,16 @@ fn a_mirror_shows_a_page_with_a_feed_and_a_join_button_once_it_is_safe_to_turn_o
     community(&ada, &["remove", id, first]);
     show(&[&bob], id, &["Still in"]);
     assert_eq!(get(&file).status, 404);
+
+    let picture = &post_photo(&ada, id, "For the operator");
+    let file = format!("{url}{}", text(&picture["attachments"][0]["url"]));
+    until("the photo", || get(&file).status == 200);
+    mirror.shell.run(&["host", "remove-file", &file]).ok();
+    assert_eq!([get(&file).status, get(&url).status], [404, 200]);
+    mirror.shell.run(&["host", "remove-file", &url]).ok();
+    // A new link makes its maker ask the mirror again to keep the community.
+    ada.shell.run(&["invite", "create", "--community", id]).ok();
+    assert_eq!(get(&url).status, 404);
 }
 
 #[test]

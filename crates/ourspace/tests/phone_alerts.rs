@@ -9,6 +9,8 @@ use std::{
 use ourspace_node::hosting::ALERT_TEXT;
 
 use crate::{
+    communities::{go_offline, join, link, post, show},
+    community_private,
     hosting::{close_laptop, mirror, user_of},
     nodes::until,
     owner::{node, reads},
@@ -95,5 +97,25 @@ fn the_mirror_alerts_while_the_laptop_is_closed() {
     close_laptop(&mut ann);
     bob.follow(&ann.account, &mirror);
     until("the post", || reads(&bob, &ann.account, "good night"));
+    topic.gets_an_alert(200);
+}
+
+#[test]
+fn the_mirror_alerts_for_a_reply_in_a_private_community_and_for_no_other_post() {
+    let (topic, url) = Topic::new();
+    let mirror = mirror();
+    let [mut ann, mut bob] = [(); 2].map(|()| user_of(&mirror));
+    let id = &community_private::found(&ann);
+    join(&bob, &link(&ann, id));
+    let question = &post(&ann, id, "Who has the scores?");
+    show(&[&bob], id, &["Who has the scores?"]);
+    ann.shell.run(&["phone", "alerts", "on", &url]).ok();
+    close_laptop(&mut ann);
+    let other = &post(&bob, id, "Something else");
+    bob.shell.run(&["reply", other, "Not for Ann"]).ok();
+    go_offline(&mut bob, id);
+    bob.start();
+    assert!(topic.0.accept().is_err());
+    bob.shell.run(&["reply", question, "I do"]).ok();
     topic.gets_an_alert(200);
 }

@@ -1,9 +1,10 @@
 // Measures times, traffic and memory. It runs like the tests, with `node --test`.
-import { execSync, spawn } from "node:child_process";
+import { execFileSync, execSync, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BUNDLE, club, staticHost } from "./native.mjs";
+import { BUNDLE, PROGRAM, club, staticHost } from "./native.mjs";
 import { Phone, sample } from "./phone.mjs";
 
 // Chromium's own throttling leaves workers out, so this stops the whole renderer for 6 ms of every 8.
@@ -23,6 +24,13 @@ async function median(runs, measure) {
   while (times.length < runs) times.push(await sleep(1000).then(measure));
   return Math.round(times.sort((a, b) => a - b)[runs >> 1]);
 }
+
+// The bytes of the open connections to a mirror's HTTPS port.
+const transferred = (mirror) =>
+  [...`${execSync(`ss -tin dport = :${mirror.url.port}`)}`.matchAll(/bytes_(?:sent|received):(\d+)/g)].reduce(
+    (sum, match) => sum + Number(match[1]),
+    0,
+  );
 
 // From the start of the shell's or the frame's navigation to the frame's first content, by the browser's own clock.
 const painted = (phone, since) =>
@@ -83,15 +91,10 @@ for (const [slowdown, posts] of [
     );
     figures.pagePaintMs = await median(11, () => phone.go("/").then(() => painted(phone, "frames[0]")));
     if (slowdown === 1) {
-      const transferred = () =>
-        [...`${execSync(`ss -tin dport = :${mirror.url.port}`)}`.matchAll(/bytes_(?:sent|received):(\d+)/g)].reduce(
-          (sum, match) => sum + Number(match[1]),
-          0,
-        );
       await sleep(30_000);
-      const before = transferred();
+      const before = transferred(mirror);
       await sleep(300_000);
-      figures.idleBytesPerMinute = (transferred() - before) / 5;
+      figures.idleBytesPerMinute = (transferred(mirror) - before) / 5;
       figures.megabytes = phone.megabytes();
     }
     // Release 0.4.0 keeps no copy.
@@ -124,3 +127,24 @@ test("memory while a video plays", async (t) => {
   figures.videoBytes = await video().evaluate(async ({ src }) => (await (await fetch(src)).blob()).size);
   t.diagnostic(JSON.stringify(figures));
 });
+
+// The `community` benchmark, which is built beside the program, stores the history.
+for (const slowdown of [1, 4])
+  test(`CPU slowed ${slowdown} times, the first page of a private community with 100,000 posts`, async (t) => {
+    const { mirror, ada, invite } = await club(t);
+    await ada.run("community", "create", "Choir", "--private");
+    const { link } = await ada.run("invite", "create", "--community", "Choir");
+    const first = await invite();
+    await ada.leave();
+    await mirror.stop();
+    execFileSync(join(dirname(PROGRAM), "community"), ["--fill", mirror.home], { input: link });
+    await mirror.start();
+    const phone = await new Phone(t).join(first, "Bea");
+    await phone.go(`/invitation?link=${encodeURIComponent(link)}`);
+    await sleep(10_000);
+    const throttle = slowdown > 1 ? spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]) : undefined;
+    t.after(() => throttle?.kill());
+    const before = transferred(mirror);
+    const firstPageMs = await timed(() => phone.press("Join community").then(() => phone.sees("Post 99999 ")));
+    t.diagnostic(JSON.stringify({ firstPageMs, bytes: transferred(mirror) - before }));
+  });

@@ -14,7 +14,7 @@ async function write(phone, text, file) {
   await phone.app.locator(".post", { hasText: text }).waitFor();
 }
 
-test("a phone founds a community, and another joins, reads its history and is moderated", async (t) => {
+test("a phone founds a private community, and another joins, reads its history and is moderated", async (t) => {
   const { ada, invite } = await club(t);
   const bea = await new Phone(t).join(await invite(), "Bea");
   await bea.go("/communities");
@@ -66,5 +66,10 @@ test("a phone founds a community, and another joins, reads its history and is mo
   await post.getByRole("button", { name: "Ban", exact: true }).click();
   await cy.sees("has banned you");
   assert.equal(await cy.app.locator("#composer").count(), 0);
+  await write(bea, "After the ban");
+  await ada.sees("After the ban", "timeline", "--community", id);
+  await cy.go(path);
+  await cy.sees("Before anyone came");
+  assert.equal(await cy.app.getByText("After the ban").count(), 0);
   await Promise.all([bea.leave(), cy.leave()]);
 });

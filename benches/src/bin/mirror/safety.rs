@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
-    Goal, TABLE, line, median,
+    Goal, TABLE, line, loopback_bytes, median,
     program::{self, Running},
 };
 use ourspace_protocol::time::rfc3339;
@@ -38,13 +38,6 @@ fn until(what: &str, mut holds: impl FnMut() -> Result<bool>) -> Result<()> {
         sleep(Duration::from_millis(50).max(begin.elapsed() / 20));
     }
     Ok(())
-}
-
-fn loopback_bytes() -> Result<f64> {
-    let table = fs::read_to_string("/proc/net/dev")?;
-    let row = table.lines().find_map(|row| row.trim().strip_prefix("lo:"));
-    let received = row.and_then(|row| row.split_whitespace().next());
-    Ok(received.context("no loopback interface")?.parse()?)
 }
 
 fn import_posts(user: &Instance, count: usize) -> Result<()> {

@@ -19,6 +19,7 @@ use ourspace_protocol::{
 use serde::{Deserialize, Serialize};
 
 use super::{
+    hints::{Hint, MAX_HINTS},
     keyring::Sealed,
     keys::{KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, SLOT_BYTES},
 };
@@ -373,6 +374,9 @@ pub struct Content {
     pub access: Option<LinkAccess>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sealed: Option<Sealed>,
+    /// For the members whom a new item notifies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hints: Vec<Hint>,
     pub body: Body,
 }
 
@@ -388,6 +392,7 @@ impl Content {
             new_key: None,
             access: None,
             sealed: None,
+            hints: Vec::new(),
             body,
         }
     }
@@ -411,6 +416,7 @@ impl Content {
                 .pass
                 .is_none_or(|pass| pass.is_for(content.community, author, 0))
             && content.has_valid_keys()
+            && content.hints.len() <= MAX_HINTS
             && match content.body {
                 Body::Create { salt, psk: None } => community_id(author, salt) == content.community,
                 Body::Create {

@@ -21,7 +21,7 @@ use crate::{
         FrontPage, HostCall, HostError, HostPairing, HttpsCheck, JoinAnswer, MirrorStatus,
         NodeAddresses, OperatorCommand, OperatorLink,
         client::{self, Host},
-        front_page, guests, handles,
+        communities, front_page, guests, handles,
         operator::{self, OperatorCall},
         takedown,
     },
@@ -231,16 +231,29 @@ impl Operator<'_> {
         Ok(owner.ok_or(HostError::Unknown)?.0)
     }
 
-    /// On a mirror: deletes and blocks the file at a URL in all its sizes, or the files of the post there.
+    /// On a mirror: deletes and blocks the file at a URL in all its sizes, the files of the post there, or the community
+    /// with that page or ID.
     pub fn remove_file(self, url: &str) -> Result<()> {
         self.0.require_mirror(true)?;
-        let files = takedown::files_at(&self.0.home().store().read()?, &self.0.complete_url(url)?)?;
+        let reader = self.0.home().store().read()?;
+        let community = takedown::community_at(&reader, url)?.filter(|(_, path)| path.is_empty());
+        let files = match &community {
+            Some((row, _)) => vec![communities::cid_of(row.id)],
+            None => takedown::files_at(&reader, &self.0.complete_url(url)?)?,
+        };
+        drop(reader);
         files.first().ok_or(HostError::NoFile)?;
         self.0.writable(|node| {
             files
                 .into_iter()
                 .try_for_each(|cid| node.block(Purge::Cid(cid)))
-                .map_err(|error| HostError::Other(error.to_string()))
+                .map_err(|error| HostError::Other(error.to_string()))?;
+            let evict = |(row, _)| {
+                node.home()
+                    .store()
+                    .write(|writer| communities::evict(writer, &row))
+            };
+            Ok::<_, HostError>(community.map_or(Ok(()), evict)?)
         })?;
         self.0.daemon().wake(Wake::Changed);
         Ok(())

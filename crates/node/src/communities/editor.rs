@@ -6,13 +6,13 @@ use ourspace_e2ee::{
     Invalid, Rng,
     chat::MessageId,
     community::{
-        Body, Community, Content, Entry, MAX_LISTED, Opened, Posting, Presence, check_value,
-        community_id, member_tag, private_community_id,
+        Body, Community, Content, Entry, Hint, MAX_HINTS, MAX_LISTED, Opened, Posting, Presence,
+        check_value, community_id, hint_key, member_tag, private_community_id,
     },
     file::encrypted_size,
     group::{GroupId, MAX_NAME, Pass},
     invitation::Ticket,
-    post::FileKeys,
+    post::{self, FileKeys},
 };
 use ourspace_protocol::{
     account::Account,
@@ -372,9 +372,37 @@ impl<'t, 'w> Editor<'t, 'w> {
         }
         let mut keys = keys.clone();
         keys.retain(|path, _| item.files().any(|file| file.path == *path));
-        let item = Box::new(item.clone());
-        let content = self.content(Body::Item { item }, last_round)?;
+        let mut content = self.content(
+            Body::Item {
+                item: Box::new(item.clone()),
+            },
+            last_round,
+        )?;
+        if last_round.is_none() {
+            content.hints = self.hints(item)?;
+        }
         self.store(vec![self.signed(content, &keys)?])
+    }
+
+    /// The hints for the authors of an item's target and thread, and for those whom it mentions.
+    fn hints(&self, item: &Item) -> Result<Vec<Hint>> {
+        let mut members = Vec::new();
+        if let Some(&Target::Item(account, _)) = item.about.as_ref().map(|about| &about.target) {
+            members.push(account);
+        }
+        members.extend(
+            post::root(self.own, item)
+                .filter(|_| item.kind == Kind::Reply)
+                .map(|(account, _)| account),
+        );
+        members.extend(&item.labels.mentions);
+        members.retain(|one| *one != self.own);
+        let psk = self.membership()?.shared.psk.as_ref();
+        let hint =
+            |member: &Account| Hint::new(&hint_key(self.id, psk, *member), self.own, item.id);
+        Ok(Vec::from_iter(BTreeSet::from_iter(
+            members.iter().take(MAX_HINTS).map(hint),
+        )))
     }
 
     /// Publishes a new version of an item. Returns whether it differs.

@@ -21,8 +21,8 @@ use ourspace_store::{
 };
 
 use super::{
-    items::{self, Reader},
-    membership::Membership,
+    items::{self, Reader, is_erasure},
+    membership::{Backfill, Membership},
 };
 use crate::people::links::ManagedLink;
 
@@ -87,6 +87,26 @@ const MAX_HOLDER_LEAD: Millis = 30 * 24 * HOUR;
 pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<Community>> {
     let entries = items::decrypted(private, row, state_entries(private, row)?)?;
     Ok(Community::of(row.id, &entries))
+}
+
+/// Brings the memberships of a restored backup in step with its entries. A mirror's increments have only the
+/// memberships, so a moderator must not take the entries for the whole history.
+pub(crate) fn after_restore(
+    writer: &Writer<'_>,
+    own: Account,
+    has_mirror: bool,
+    now: Millis,
+) -> Result<()> {
+    for membership in Membership::all(writer.private())? {
+        let is_behind = writer.private().add_community(membership.id)?.sum == 0 || has_mirror;
+        if let Some(mut ledger) =
+            Ledger::open(writer, own, membership.id, now)?.filter(|_| is_behind)
+        {
+            ledger.change_membership(|one| one.backfill = Some(Backfill::default()))?;
+            ledger.unlock_all()?;
+        }
+    }
+    Ok(())
 }
 
 /// One community within a transaction.
@@ -417,10 +437,6 @@ impl<'t, 'w> Ledger<'t, 'w> {
     pub(crate) fn newest(&self, post: PostId) -> Result<Option<StoredEntry>> {
         items::newest(self.writer.private(), &self.row, post)
     }
-}
-
-fn is_erasure(one: &StoredEntry) -> bool {
-    one.verdict == Verdict::Shown && EntryKind::of(&one.entry) == EntryKind::Erasure
 }
 
 #[cfg(test)]

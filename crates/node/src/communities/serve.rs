@@ -37,6 +37,8 @@ const MAX_FILES: usize = 200;
 /// The most uploads in progress, and how long one may pause before another replaces it.
 const MAX_UPLOADS: usize = 8;
 const UPLOAD_TIMEOUT: Millis = 30_000;
+/// An older item is no news: someone is refilling this holder.
+const NEWS_AGE: Millis = 86_400_000;
 
 /// The first of some entries that fit in a page.
 pub(crate) fn page(mut all: Vec<StoredEntry>) -> Vec<StoredEntry> {
@@ -117,6 +119,8 @@ pub(crate) struct Call<'a> {
     pub(crate) uploads: &'a Uploads,
     /// Tests whether the community may grow.
     pub(crate) has_space: &'a dyn Fn(&CommunityRow) -> Result<bool>,
+    /// Gets the recent items that the peer has added, and that members will see.
+    pub(crate) on_news: &'a dyn Fn(&Ledger<'_, '_>, &[Entry]) -> Result<()>,
 }
 
 /// A community, if a peer may read it here.
@@ -203,10 +207,38 @@ impl Call<'_> {
         let reader = self.home.store().read()?;
         let (batch, invalid) = Signed::verify_new(reader.private()?, row, payloads)?;
         drop(reader);
-        match batch.is_empty() {
-            true => Ok(invalid),
-            false => Ok(self.edit(row, |ledger| ledger.receive(batch))?.or(invalid)),
+        if batch.is_empty() {
+            return Ok(invalid);
         }
+        let is_news = |one: &&Entry| {
+            one.content.body.is_item()
+                && one.content.round == 0
+                && one.date.abs_diff(self.now) < NEWS_AGE
+        };
+        let recent = Vec::from_iter(
+            batch
+                .iter()
+                .map(|one| &one.entry)
+                .filter(is_news)
+                .map(|one| one.id),
+        );
+        let rejection = self.edit(row, |ledger| {
+            let rejection = ledger.receive(batch)?;
+            let mut news = Vec::new();
+            for id in recent {
+                let stored = ledger.select(&Selection::Id(id.0))?.pop();
+                news.extend(
+                    stored
+                        .filter(|one| one.verdict == Verdict::Shown)
+                        .map(|one| one.entry),
+                );
+            }
+            if !news.is_empty() {
+                (self.on_news)(ledger, &news)?;
+            }
+            Ok(rejection)
+        })?;
+        Ok(rejection.or(invalid))
     }
 
     /// Counts and stores a use in one transaction, so that a link admits no more people than it has uses.

@@ -7,19 +7,25 @@ use std::{
     time::Duration,
 };
 
-use ourspace_e2ee::{Key, chat, envelope};
+use ourspace_e2ee::{
+    Key, chat,
+    community::{Entry as CommunityEntry, Hint},
+    envelope,
+};
 use ourspace_protocol::{
     account::Account,
     carrier::{Carrier, REQUEST},
-    feed::model::Item,
+    feed::model::{Item, Kind},
     host::{
         Blob,
         alerts::{MAX_BROWSERS, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
+        community::MAX_COMMUNITIES,
     },
+    notice::Reason,
     time::Millis,
 };
 use ourspace_store::{
-    CarrierState, KeptNotice, Muted, Private, Reader, Searchable, StoreError, Writer,
+    CarrierState, CommunityRow, KeptNotice, Muted, Private, Reader, Searchable, StoreError, Writer,
 };
 use serde::{Deserialize, Serialize};
 
@@ -63,6 +69,7 @@ pub(super) fn are_within_limits(rules: &Rules) -> bool {
     rules.version.0.len() <= 32
         && rules.browsers.len() <= MAX_BROWSERS
         && rules.groups.len() <= MAX_GROUPS
+        && rules.communities.len() <= MAX_COMMUNITIES
         && rules.senders.values().flatten().count() <= MAX_SENDER_KEYS
 }
 
@@ -113,6 +120,36 @@ impl Listener {
                     .reason
                     .is_some_and(|(reason, _)| reason.name() == name),
             })
+    }
+
+    /// The item may be encrypted, so only mutes of its author and of its kind apply.
+    fn wants_entry(&self, entry: &CommunityEntry, now: Millis) -> bool {
+        let mut rules = self.rules.communities.iter();
+        let rule = rules.find(|one| one.id.0 == entry.content.community.0);
+        let Some((rule, item)) = rule.zip(entry.content.body.header()) else {
+            return false;
+        };
+        let hint = rule
+            .key
+            .0
+            .as_array()
+            .map(|key| Hint::new(&Key(*key), entry.author, item.item));
+        let reason = match item.kind {
+            Kind::Like => Some(Reason::Like.name()),
+            Kind::Reply => Some(Reason::Reply.name()),
+            _ => None,
+        };
+        let is_muted = |(mute, ends): &(Mute, Option<Millis>)| {
+            ends.is_none_or(|ends| now < ends)
+                && match mute {
+                    Mute::Block(account) | Mute::Account(account) => *account == entry.author,
+                    Mute::Reason(name) => reason == Some(name),
+                    _ => false,
+                }
+        };
+        (rule.all && matches!(item.kind, Kind::Post | Kind::Quote)
+            || hint.is_some_and(|hint| entry.content.hints.contains(&hint)))
+            && !self.rules.mutes.iter().any(is_muted)
     }
 
     /// `None` if an envelope causes no alert for this device.
@@ -184,6 +221,26 @@ pub(crate) fn check_mailbox(
             sender != user && one.wants_notice(&notice, &item, now)
         }) {
             listener.enqueue(writer, user, &Subject::Notification(sender), now)?;
+        }
+    }
+    Ok(())
+}
+
+/// Queues alerts for the new items of a community.
+pub(crate) fn check_community(
+    writer: &Writer<'_>,
+    row: &CommunityRow,
+    new: &[CommunityEntry],
+    now: Millis,
+) -> Result<(), StoreError> {
+    for user in writer.private().community_users(row)? {
+        for listener in listeners(writer.private(), user)? {
+            if let Some(entry) = new
+                .iter()
+                .find(|one| one.author != user && listener.wants_entry(one, now))
+            {
+                listener.enqueue(writer, user, &Subject::Notification(entry.author), now)?;
+            }
         }
     }
     Ok(())

@@ -1,11 +1,12 @@
 //! The rules by which a mirror alerts for this device (spec 15.6).
 
+use ourspace_e2ee::community::hint_key;
 use ourspace_protocol::{
     account::Account,
     hash::sha256,
     host::{
         Blob, LARGE_MESSAGE_BYTES,
-        alerts::{MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
+        alerts::{CommunityRule, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
     },
     tox::Peer,
 };
@@ -14,6 +15,7 @@ use serde::Serialize;
 
 use super::{alerts::TOPIC, web_push};
 use crate::{
+    communities::membership::{Membership, NotificationLevel},
     identity::Identity,
     messages::{conversation::Conversation, groups::Group, hints},
     people::moderation::block_lists::{self, Subject},
@@ -72,6 +74,16 @@ impl Outline {
                 Muted::Item(account, id) => Mute::Post(account, id),
             };
             rules.mutes.push((mute, ends));
+        }
+        for one in Membership::all(private)? {
+            let level = one.shared.notifications;
+            rules
+                .communities
+                .extend((level != NotificationLevel::Off).then(|| CommunityRule {
+                    id: Blob(one.id.0.into()),
+                    key: Blob(hint_key(one.id, one.shared.psk.as_ref(), own).0.into()),
+                    all: level == NotificationLevel::All,
+                }));
         }
         let mut conversations = Vec::new();
         if with_messages {

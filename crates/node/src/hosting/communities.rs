@@ -3,6 +3,7 @@
 use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{
     account::Account,
+    dag::{Cid, Codec},
     host::community::{CommunityId, MAX_COMMUNITIES},
 };
 use ourspace_store::{CommunityRow, StoreError, Writer};
@@ -23,6 +24,9 @@ pub(crate) fn keep(
 ) -> Result<(), StoreError> {
     let private = writer.private();
     for id in wanted.iter().take(MAX_COMMUNITIES) {
+        if writer.denies(&cid_of(GroupId(*id)))? {
+            continue;
+        }
         let row = private.add_community(GroupId(*id))?;
         private.describe_community(&row, &row.name, true)?;
         private.set_hosted_community(&row, user.account, device, true)?;
@@ -49,6 +53,19 @@ pub(super) fn release(
         }
     }
     Ok(())
+}
+
+/// What stands for a community among the blocked files.
+pub(crate) fn cid_of(id: GroupId) -> Cid {
+    Cid::from_digest(Codec::Raw, id.0)
+}
+
+/// Deletes a community, although its users want it kept.
+pub(crate) fn evict(writer: &Writer<'_>, row: &CommunityRow) -> Result<(), StoreError> {
+    let users = writer.private().community_users(row)?;
+    users
+        .into_iter()
+        .try_for_each(|user| release(writer, user, |_, id| id == row.id))
 }
 
 /// Whether a community may grow, which it may while one of its users has quota left.

@@ -6,13 +6,32 @@ use ourspace_protocol::{
     feed::{check::forms::media_cid, model::Attachment, state::FeedState as _},
     link::unwrap_url,
 };
-use ourspace_store::Reader;
+use ourspace_store::{CommunityRow, Reader};
 
 use super::handles;
-use crate::reading::read::ReadError;
+use crate::{communities::membership::id_of, reading::read::ReadError};
 
-/// The file at a URL in all its sizes, or the files of the post there.
+/// The community of a page's URL or with an ID, and the rest of the URL.
+pub(crate) fn community_at<'u>(
+    reader: &Reader<'_>,
+    url: &'u str,
+) -> Result<Option<(CommunityRow, &'u str)>, ReadError> {
+    let url = url.trim().split(['#', '?']).next().unwrap_or_default();
+    let rest = url.split_once("/c/").map_or(url, |(_, rest)| rest);
+    let (id, path) = rest.split_once('/').unwrap_or((rest, ""));
+    let Some(id) = id.parse().ok().and_then(|id| id_of(id).ok()) else {
+        return Ok(None);
+    };
+    Ok(reader.private()?.community(id)?.map(|row| (row, path)))
+}
+
+/// The file at a URL in all its sizes, or the files of the post there. Of a community's file, only that size.
 pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadError> {
+    if let Some((_, path)) = community_at(reader, url)? {
+        return Ok(Vec::from_iter(
+            media_cid(path).and_then(|cid| cid.parse().ok()),
+        ));
+    }
     let linked = unwrap_url(url)
         .rsplit('/')
         .next()

@@ -20,8 +20,26 @@ pub struct Rules {
     /// The keys of the hints in direct messages, by sender, and in group messages.
     pub senders: BTreeMap<Account, Vec<Blob>>,
     pub groups: Vec<Blob>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub communities: Vec<CommunityRule>,
     /// The mutes, each with the time at which it ends.
     pub mutes: Vec<(Mute, Option<Millis>)>,
+}
+
+/// The items of one community that cause an alert.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommunityRule {
+    pub id: Blob,
+    /// The key of the user's hints.
+    pub key: Blob,
+    /// Whether every new post does, besides the items with such a hint.
+    pub all: bool,
+}
+
+impl fmt::Debug for CommunityRule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("CommunityRule")
+    }
 }
 
 /// A rule that suppresses alerts. Only `Block` applies to messages.

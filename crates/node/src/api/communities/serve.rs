@@ -34,6 +34,9 @@ impl Communities<'_> {
             now: self.0.now(),
             uploads: &self.0.uploads,
             has_space: &has_space,
+            on_news: &|ledger, new| {
+                hosting::alert_queue::check_community(ledger.writer, &ledger.row, new, ledger.now)
+            },
         };
         let reply = call.answer(GroupId(id), action).unwrap_or_else(|error| {
             tracing::warn!(%error, "could not answer a call about a community");

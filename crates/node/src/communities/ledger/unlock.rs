@@ -2,13 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_e2ee::community::{Entry, KeyId};
+use ourspace_e2ee::community::{Community, Entry, KeyId};
 use ourspace_store::Selection;
 
 use super::{BATCH, Ledger, Result, state};
 use crate::communities::membership::Membership;
 
 impl Ledger<'_, '_> {
+    /// Shows all that the keys decrypt, when they may be newer than the rest of the store.
+    pub(super) fn unlock_all(&mut self) -> Result<()> {
+        self.change_membership(|one| one.keys.locked_after = None)?;
+        match self.state.as_ref().is_some_and(Community::is_private) {
+            true => self.show_unlocked(0, |_| true),
+            false => Ok(()),
+        }
+    }
+
     /// Opens the slots that are for the user or their link.
     pub(crate) fn unlock(&mut self) -> Result<()> {
         let Some((reader, community)) = self.reader.as_ref().zip(self.state.as_ref()) else {
@@ -41,11 +50,13 @@ impl Ledger<'_, '_> {
         })?;
         self.state = state(self.writer.private(), &self.row)?;
         self.describe()?;
-        locked_after.map_or(Ok(()), |after| self.show_unlocked(after, &new))
+        locked_after.map_or(Ok(()), |after| {
+            self.show_unlocked(after, |id| new.contains(&id))
+        })
     }
 
     /// Shows the items after a position in the log that some new keys decrypt.
-    fn show_unlocked(&self, mut after: u64, new: &BTreeSet<KeyId>) -> Result<()> {
+    fn show_unlocked(&self, mut after: u64, is_new: impl Fn(KeyId) -> bool) -> Result<()> {
         let private = self.writer.private();
         let mut first_locked = None;
         loop {
@@ -58,7 +69,7 @@ impl Ledger<'_, '_> {
                 if self.is_locked(&one.entry) {
                     first_locked = first_locked.or(Some(after));
                 } else if let Some(post) = one.entry.post()
-                    && keys.any(|id| new.contains(id))
+                    && keys.any(|id| is_new(*id))
                 {
                     self.refresh(post)?;
                 }

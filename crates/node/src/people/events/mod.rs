@@ -15,6 +15,7 @@ use ourspace_store::{Reader, StoreError};
 
 use super::friends::FriendError;
 use crate::{
+    communities::items,
     publishing::{events::EventFieldError, publish::PublishError},
     reading::read::ReadError,
 };
@@ -73,5 +74,6 @@ fn stored(
 }
 
 fn is_deleted(reader: &Reader<'_>, organizer: Account, id: ItemId) -> Result<bool, ReadError> {
-    Ok(reader.feed(organizer)?.tombstone(id)?.is_some())
+    Ok(reader.feed(organizer)?.tombstone(id)?.is_some()
+        || items::is_erased(reader.private()?, (organizer, id))?)
 }

@@ -52,7 +52,7 @@ pub(super) enum Action {
         /// Including those whom the guests invite; 5 at first
         guests: u8,
     },
-    /// As an operator: delete and block a user's file, in all its sizes
+    /// As an operator: delete and block a user's file in all its sizes, or a community by its page or ID
     RemoveFile {
         /// Its URL, or that of a post for all its files
         url: String,
