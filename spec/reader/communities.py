@@ -20,6 +20,7 @@ import sources
 from chats import GROUP_ID, PASS, U32, blob, checked, pair, tagged, text
 from encryption import (
     ACCOUNT,
+    FLAG,
     ID,
     TIME,
     Parser,
@@ -63,7 +64,7 @@ BODY = tagged(
         "link": chats.OPTIONAL_KEYS["link"],
         "create": {"psk": ID},
         "sealed_item": {"files": at_most(104, chats.CID)},
-        "member_key": {"withdrawn": chats.FLAG},
+        "member_key": {"withdrawn": FLAG},
     },
     create={"salt": ID},
     appoint={"account": ACCOUNT},

@@ -270,6 +270,25 @@ fn a_member_who_leaves_is_listed_again_after_posting() {
 }
 
 #[test]
+fn the_links_end_when_the_last_moderator_leaves() {
+    let mirror = mirror();
+    let [ada, bob] = ["Ada", "Bob"].map(|name| member_of(&mirror, name));
+    let id = &found(&ada);
+    let url = &link(&ada, id);
+    join(&bob, url);
+    community(&ada, &["edit", id, "--join-button", "true"]);
+    reaches(&bob, id, "join_button", &json!(true));
+    ada.shell.run(&["community", "leave", id]).ok();
+    reaches(&bob, id, "join_button", &json!(false));
+    post(&bob, id, "Still a member");
+    refuses(
+        &person("Cy").shell,
+        &["invite", "accept", text(url)],
+        "revoked",
+    );
+}
+
+#[test]
 fn a_community_outlives_its_founder_and_its_first_mirror() {
     let mut first = mirror();
     let second = mirror();

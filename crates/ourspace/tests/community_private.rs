@@ -11,6 +11,7 @@ use crate::{
         community, contains, go_offline, join, link, members, photo, post, post_photo, posts,
         reaches, show,
     },
+    events::{START, answer, expects},
     hosting::mirror,
     links::{links, member_of, open, person},
     messages::{second_device, without_tox},
@@ -221,6 +222,29 @@ fn the_keys_reach_another_device_and_a_restored_one_but_not_a_revoked_one() {
         passes(&restored, id, &phone);
         !reads(&phone)
     });
+}
+
+#[test]
+fn a_banned_member_is_no_guest_of_an_event() {
+    let [ada, bob] = ["Ada", "Bob"].map(person);
+    let id = &found(&ada);
+    let event = ada.shell.json(&[
+        "event",
+        "create",
+        "Concert",
+        "--start",
+        START,
+        "--community",
+        id,
+    ]);
+    let event = text(&event["uri"]);
+    join(&bob, &link(&ada, id));
+    answer(&bob, event, "going");
+    expects(&ada, event, &[(&bob, "going")]);
+    community(&ada, &["ban", id, &bob.account]);
+    expects(&ada, event, &[]);
+    reaches(&bob, id, "state", &json!("banned"));
+    refuses(&bob.shell, &["event", "answer", event, "maybe"], "banned");
 }
 
 #[test]

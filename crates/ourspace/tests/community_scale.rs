@@ -45,11 +45,15 @@ fn fill(mirror: &Node, link: &Value, members: usize, posts: usize) {
     let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap();
     let home = Arc::new(Home::open(&mirror.shell.home()).unwrap());
     let node = api::Node::new(home, Arc::new(Clock(now))).unwrap();
-    let call = |action| match serde_json::from_slice(&node.communities().serve("", id.0, &action))
-        .unwrap()
-    {
-        Reply::Community(response) if response.rejection.is_none() => response.entries,
-        reply => panic!("{reply:?}"),
+    let call = |action| {
+        let response = match serde_json::from_slice(&node.communities().serve("", id.0, &action)) {
+            Ok(Reply::Community(response)) => Some(response),
+            _ => None,
+        };
+        response
+            .filter(|one| one.rejection.is_none())
+            .unwrap()
+            .entries
     };
     let state = call(Action::Log {
         after: 0,

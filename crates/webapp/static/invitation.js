@@ -2,8 +2,13 @@
 
 const TICKET_BYTES = 24;
 const GROUP_ID_BYTES = 32;
-/** The byte before the name of a community. */
-const COMMUNITY = 0xff;
+/** The kinds of community, by the byte before the name. */
+const COMMUNITIES = new Map(
+  /** @type {const} */ ([
+    [0xff, "community"],
+    [0xfe, "privateCommunity"],
+  ]),
+);
 const CHECKSUM_BYTES = 4;
 const MINUTE_MS = 60_000;
 const BASE32 = "abcdefghijklmnopqrstuvwxyz234567";
@@ -36,11 +41,12 @@ export function inviter(link) {
 /** @param {string} link An invitation. */
 export const hasExpired = (link) => new DataView(decode(link).buffer).getUint32(0) * MINUTE_MS < Date.now();
 
-/** Empty unless it invites to a group or a community. @param {string} link An invitation. */
-export function groupName(link) {
+/** The kind and the name of what it invites to. The name is empty if it makes friends. @param {string} link An invitation. */
+export function group(link) {
   const bytes = decode(link).subarray(TICKET_BYTES, -CHECKSUM_BYTES);
   const name = bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES);
-  return new TextDecoder().decode(name.subarray(name[0] === COMMUNITY ? 1 : 0));
+  const kind = COMMUNITIES.get(name[0]);
+  return { kind: kind ?? /** @type {const} */ ("group"), name: new TextDecoder().decode(name.subarray(kind ? 1 : 0)) };
 }
 
 /** The guest code's secret, its mirror's addresses, and a checksum. @param {string} link */

@@ -212,6 +212,18 @@ const TEXTS = {
     es: "Este enlace es del grupo «{x}», cuyos miembros ven los nombres de los demás y pueden conocer su dirección IP.",
     ar: "هذا الرابط للمجموعة «{x}»، ويرى أعضاؤها أسماء بعضهم ويمكنهم معرفة عناوين IP الخاصة بهم.",
   },
+  community: {
+    en: "This link is for the public community “{x}”. Anyone can read what you post there.",
+    de: "Dieser Link führt zur öffentlichen Community „{x}“. Alle können lesen, was du dort postest.",
+    es: "Este enlace es de la comunidad pública «{x}». Cualquiera puede leer lo que publiques en ella.",
+    ar: "هذا الرابط للمجتمع العام «{x}». يمكن لأي شخص قراءة ما تنشره فيه.",
+  },
+  privateCommunity: {
+    en: "This link is for the private community “{x}”, which is end-to-end encrypted. Its members see your name.",
+    de: "Dieser Link führt zur privaten, Ende-zu-Ende-verschlüsselten Community „{x}“. Ihre Mitglieder sehen deinen Namen.",
+    es: "Este enlace es de la comunidad privada «{x}», que está cifrada de extremo a extremo. Sus miembros ven tu nombre.",
+    ar: "هذا الرابط للمجتمع الخاص «{x}»، وهو مشفّر من طرف إلى طرف. يرى أعضاؤه اسمك.",
+  },
   member: {
     en: "Join creates a new account. If you already use OurSpace, select “I have an account”.",
     de: "„Beitreten“ erstellt ein neues Konto. Wenn du OurSpace schon nutzt, wähle „Ich habe ein Konto“.",

@@ -1,5 +1,5 @@
 // A newcomer's first screens, which show while the node is downloaded. They submit the app's own forms.
-import { avatar, groupName, hasExpired, inviter, isCut, mirrorHost } from "./invitation.js";
+import { avatar, group, hasExpired, inviter, isCut, mirrorHost } from "./invitation.js";
 import { FOLDER, PAGES, button, find, show, showProgress } from "./screen.js";
 import { expand } from "./short-link.js";
 import { text } from "./strings.js";
@@ -100,9 +100,9 @@ async function checkClock() {
 /** Returns nothing if the user has an account elsewhere. @param {string} link @returns {Promise<string | undefined>} */
 function askName(link) {
   const form = /** @type {HTMLFormElement} */ (find("form"));
-  const group = groupName(link);
+  const { kind, name: groupName } = group(link);
   const isOperator = link.startsWith(OPERATOR_LINK);
-  const purpose = isOperator ? text("operatorAbout") : group && text("group", group);
+  const purpose = isOperator ? text("operatorAbout") : groupName && text(kind, groupName);
   show(`${purpose} ${text("about")}`.trim());
   if (isOperator) {
     find("[data-text=join]").textContent = text("claim");

@@ -15,7 +15,7 @@ async function write(phone, text, file) {
 }
 
 test("a phone founds a private community, and another joins, reads its history and is moderated", async (t) => {
-  const { ada, invite } = await club(t);
+  const { mirror, ada, invite } = await club(t);
   const bea = await new Phone(t).join(await invite(), "Bea");
   await bea.go("/communities");
   await bea.inspect("communities-empty");
@@ -36,7 +36,10 @@ test("a phone founds a private community, and another joins, reads its history a
   await bea.inspect("community-settings");
 
   const cy = new Phone(t);
-  await cy.answer(link, "Cy");
+  await cy.open(link);
+  await cy.page.getByText("the private community “Town choir <b>”").waitFor();
+  await cy.page.fill("[name=name]", "Cy");
+  await cy.page.click("[data-text=join]");
   await cy.sees("Town choir <b>");
   await cy.inspect("community-welcome");
   await cy.app.getByText("Say hello").click();
@@ -56,6 +59,21 @@ test("a phone founds a private community, and another joins, reads its history a
   await bea.go("/");
   await bea.sees("Hello from Cy");
   await bea.inspect("community-timeline");
+  await cy.go(path);
+  const reported = cy.app.locator(".post", { hasText: "Before anyone came" });
+  await reported.locator("summary").click();
+  await reported.getByText("Report to moderators").click();
+  await cy.app.locator("[name=reason]").fill("Too loud");
+  await cy.app.locator("form:has([name=reason]) .button").click();
+  const { account } = (await ada.run("community", "members", id)).find((one) => one.display_name === "Cy");
+  await until("the report", async () => {
+    await bea.go(`/messages/${account}`);
+    return bea.app.getByText("Open the reported post").isVisible();
+  });
+  await bea.inspect("community-report");
+  await bea.app.getByText("Open the reported post").click();
+  await bea.sees("Before anyone came");
+  await cy.go(path);
   await bea.go(`${path}/members`);
   await bea.inspect("community-members");
   await bea.go(path);
@@ -71,5 +89,14 @@ test("a phone founds a private community, and another joins, reads its history a
   await cy.go(path);
   await cy.sees("Before anyone came");
   assert.equal(await cy.app.getByText("After the ban").count(), 0);
+  await cy.go("/communities");
+  await cy.inspect("communities");
+  await bea.go("/communities");
+  await bea.app.getByText("New community").click();
+  await bea.app.locator("[name=name]").fill("Open garden");
+  await bea.app.locator("[name=private][value=false]").check();
+  await bea.press("Create community");
+  await bea.app.locator(".shortcuts").getByText("Settings").click();
+  assert.ok((await bea.app.getByText("Open page").getAttribute("href")).startsWith(`${mirror.url}c/`));
   await Promise.all([bea.leave(), cy.leave()]);
 });

@@ -1,34 +1,20 @@
 //! The entries of a community (spec 19.1).
 
-use std::fmt;
-
 use ourspace_protocol::{
-    account::Account,
-    dag::Cid,
-    feed::{
-        check::{self, forms},
-        model::{Item, ItemId, Kind},
-    },
-    grant::SignedGrant,
-    hash::sha256,
-    host::{MAX_ADDRESSES, addresses_of},
-    link::is_peer,
-    seams::Signer,
-    time::{MAX_MILLIS, Millis},
+    account::Account, grant::SignedGrant, hash::sha256, seams::Signer, time::Millis,
 };
 use serde::{Deserialize, Serialize};
 
 use super::{
+    body::{Body, ItemHeader, is_name},
     hints::{Hint, MAX_HINTS},
-    keyring::Sealed,
-    keys::{KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, SLOT_BYTES},
+    keys::{LinkAccess, MAX_NAMED, NewKey, Sealed},
 };
 use crate::{
     Invalid,
     chat::MessageId,
     device::{self, DeviceKey},
-    encoding,
-    group::{GroupId, LinkTerms, MAX_NAME, MAX_PICTURE, Pass},
+    group::{GroupId, Pass},
     post::PostId,
 };
 
@@ -36,15 +22,6 @@ const TYPE: u8 = 12;
 const LABEL: &[u8] = b"ourspace/community-entry/1";
 /// The most bytes of an entry's JSON.
 const MAX_CONTENT: usize = 40_000;
-/// The most IDs, tags or accounts in one list. Several entries can continue it.
-pub const MAX_LISTED: usize = 800;
-pub const MAX_RULES: usize = 8_000;
-pub const MAX_PINS: usize = 10;
-pub const MAX_CHATS: usize = 20;
-const MAX_CHAT_LINK: usize = 1_500;
-/// The most files that an encrypted item names.
-const MAX_FILES: usize = 104;
-
 fn short_hash(parts: &[&[u8]]) -> MessageId {
     MessageId(
         sha256(&parts.concat())
@@ -75,276 +52,6 @@ pub fn member_tag(community: GroupId, account: Account, salt: Option<MessageId>)
         &account.0,
         &salt,
     ])
-}
-
-/// The posting mode.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Posting {
-    #[default]
-    Members,
-    /// A member's items are held until a moderator has approved the member.
-    Approved,
-    /// Members only reply, like and vote.
-    Moderators,
-}
-
-/// Whether a member is in the list of members.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Presence {
-    Shown,
-    /// Only once they have posted.
-    Quiet,
-    Left,
-}
-
-/// An invitation to a group chat.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChatLink {
-    pub name: String,
-    pub link: String,
-}
-
-impl fmt::Debug for ChatLink {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("ChatLink(..)")
-    }
-}
-
-/// What a holder needs to know of an item, also of an encrypted one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ItemHeader {
-    pub item: ItemId,
-    pub kind: Kind,
-    pub date: Millis,
-    pub written: Millis,
-    /// The CIDs of the files as holders store them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub files: Vec<Cid>,
-}
-
-impl ItemHeader {
-    pub(super) fn of(item: &Item) -> Self {
-        let files = item
-            .files()
-            .filter_map(|file| forms::media_cid(&file.path)?.parse().ok());
-        Self {
-            item: item.id,
-            kind: item.kind,
-            date: item.date,
-            written: item.written(),
-            files: files.collect(),
-        }
-    }
-}
-
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "type", rename_all = "snake_case")]
-pub enum Body {
-    Create {
-        salt: MessageId,
-        /// In a private community: the check value of its pre-shared key.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        psk: Option<MessageId>,
-    },
-
-    // A moderator's decisions.
-    Appoint {
-        account: Account,
-    },
-    /// Ends an appointment. Of the entries under it, only those in `keep` still count.
-    Dismiss {
-        appointment: MessageId,
-        keep: Vec<MessageId>,
-    },
-    Link(LinkTerms),
-    /// Ends the link with this key. Its passes no longer count, so its users are admitted first.
-    Revoke {
-        link: Account,
-    },
-    /// Makes those with these [tags](member_tag) members, whatever becomes of their link.
-    Admit {
-        members: Vec<MessageId>,
-    },
-    Approve {
-        accounts: Vec<Account>,
-    },
-    /// Of the account's entries, only those in `keep` still show.
-    Ban {
-        account: Account,
-        keep: Vec<MessageId>,
-    },
-    Unban {
-        account: Account,
-    },
-    Remove {
-        account: Account,
-        item: ItemId,
-    },
-    Name {
-        name: String,
-    },
-    Rules {
-        text: String,
-    },
-    Picture {
-        #[serde(with = "encoding::base64")]
-        webp: Vec<u8>,
-    },
-    Pins {
-        items: Vec<PostId>,
-    },
-    Chats {
-        chats: Vec<ChatLink>,
-    },
-    /// Publishes the URL of the link with this key, for the Join button of the community's web page.
-    JoinButton {
-        link: Account,
-        url: String,
-    },
-    /// Applies to the items that are dated `from` or later.
-    Posting {
-        mode: Posting,
-        from: Millis,
-    },
-
-    // A member's entries.
-    Item {
-        item: Box<Item>,
-    },
-    Delete {
-        item: ItemId,
-    },
-    Member {
-        name: String,
-        presence: Presence,
-    },
-    /// Voids what these devices of the author have signed in earlier epochs, except the entries in `keep`.
-    RevokeDevices {
-        devices: Vec<Account>,
-        keep: Vec<MessageId>,
-    },
-    /// Names a mirror or a node of the author's that keeps the community. A node has no addresses.
-    Holder {
-        peer: String,
-        addresses: Vec<String>,
-    },
-    /// Takes one use of the link in its pass for the member with this tag. Its author is a one-time account.
-    Use {
-        tag: MessageId,
-    },
-
-    // Only in a private community.
-    /// An encrypted `name`, `rules`, `picture` or `chats`.
-    Setting {},
-    /// Only brings a new key.
-    Rotate {},
-    /// Gives a key to some members and links.
-    Slots {
-        key: KeyId,
-        #[serde(with = "encoding::base64")]
-        slots: Vec<u8>,
-    },
-    /// An encrypted `item`.
-    SealedItem(ItemHeader),
-    /// Makes the author a recipient of keys, or ends that.
-    MemberKey {
-        key: PublicKey,
-        #[serde(default)]
-        withdrawn: bool,
-    },
-
-    /// An entry of a later release. It has no effect.
-    #[serde(other)]
-    Unknown,
-}
-
-impl fmt::Debug for Body {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Body(..)")
-    }
-}
-
-pub(super) fn is_name(name: &str) -> bool {
-    forms::line("name", name, MAX_NAME).is_ok()
-}
-
-impl Body {
-    /// Whether every reader needs it before any item. A holder applies a `remove` or a `delete` itself.
-    pub fn is_state(&self) -> bool {
-        !matches!(
-            self,
-            Self::Item { .. }
-                | Self::SealedItem(_)
-                | Self::Member { .. }
-                | Self::MemberKey { .. }
-                | Self::Remove { .. }
-                | Self::Delete { .. }
-                | Self::Use { .. }
-                | Self::Unknown
-        )
-    }
-
-    /// Whether it is a decision that a private community encrypts.
-    pub fn is_setting(&self) -> bool {
-        matches!(
-            self,
-            Self::Name { .. } | Self::Rules { .. } | Self::Picture { .. } | Self::Chats { .. }
-        )
-    }
-
-    /// The header of the item that it holds.
-    pub fn header(&self) -> Option<ItemHeader> {
-        match self {
-            Self::Item { item } => Some(ItemHeader::of(item)),
-            Self::SealedItem(header) => Some(header.clone()),
-            _ => None,
-        }
-    }
-
-    pub fn is_item(&self) -> bool {
-        matches!(self, Self::Item { .. } | Self::SealedItem(_))
-    }
-
-    pub fn is_valid(&self) -> bool {
-        match self {
-            Self::Slots { slots, .. } => {
-                slots.len().is_multiple_of(SLOT_BYTES) && slots.len() <= MAX_SLOTS * SLOT_BYTES
-            }
-            Self::SealedItem(header) => {
-                header.kind != Kind::Repost
-                    && header.date.max(header.written) <= MAX_MILLIS
-                    && header.files.len() <= MAX_FILES
-            }
-            Self::Dismiss { keep: ids, .. }
-            | Self::Ban { keep: ids, .. }
-            | Self::Admit { members: ids } => ids.len() <= MAX_LISTED,
-            Self::Approve { accounts } => accounts.len() <= MAX_LISTED,
-            Self::RevokeDevices { devices, keep } => devices.len().max(keep.len()) <= MAX_LISTED,
-            Self::Link(terms) => terms.is_valid(),
-            Self::Name { name } => is_name(name),
-            Self::Member { name, .. } => name.is_empty() || is_name(name),
-            Self::Rules { text } => text.len() <= MAX_RULES,
-            Self::Picture { webp } => webp.len() <= MAX_PICTURE,
-            Self::Pins { items } => items.len() <= MAX_PINS,
-            Self::Chats { chats } => {
-                let is_valid = |one: &ChatLink| {
-                    is_name(&one.name) && forms::line("link", &one.link, MAX_CHAT_LINK).is_ok()
-                };
-                chats.len() <= MAX_CHATS && chats.iter().all(is_valid)
-            }
-            Self::JoinButton { url, .. } => forms::line("url", url, MAX_CHAT_LINK).is_ok(),
-            Self::Holder { peer, addresses } => {
-                is_peer(peer)
-                    && addresses.len() <= MAX_ADDRESSES
-                    && addresses_of(peer, addresses.clone()) == *addresses
-            }
-            Self::Posting { from, .. } => *from <= MAX_MILLIS,
-            Self::Item { item } => item.kind != Kind::Repost && check::item(item).is_ok(),
-            _ => true,
-        }
-    }
 }
 
 /// What a device signs.

@@ -11,10 +11,14 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::{
-    entry::{Body, Content, Entry, ItemHeader, is_name},
-    keys::{KeyGraph, KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, Wrapped},
+    body::{Body, ItemHeader, is_name},
+    entry::{Content, Entry},
+    key_graph::KeyGraph,
+    keys::{
+        KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, SLOT_BYTES, Sealed, Wrapped,
+    },
 };
-use crate::{Invalid, Key, Rng, chat::MessageId, encoding, post::FileKeys};
+use crate::{Invalid, Key, Rng, chat::MessageId, post::FileKeys};
 
 const CHECK: &[u8] = b"ourspace/community-check/1";
 const MASK: &[u8] = b"ourspace/community-mask/1";
@@ -23,16 +27,6 @@ const WRAP: &[u8] = b"ourspace/community-wrap/1";
 const CONTENT: &[u8] = b"ourspace/community-content/1";
 /// Plaintexts are padded to a multiple of this.
 const PADDING: usize = 256;
-
-/// The encrypted part of an entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sealed {
-    /// A reader needs all of them.
-    pub keys: Vec<KeyId>,
-    pub salt: MessageId,
-    #[serde(with = "encoding::base64")]
-    pub data: Vec<u8>,
-}
 
 #[derive(Serialize, Deserialize)]
 struct Plaintext {
@@ -117,7 +111,7 @@ fn seal_slot(masked: &Key, to: PublicKey, id: KeyId, rng: &mut Rng) -> Vec<u8> {
     if let Ok((enc, ciphertext)) = sealed {
         slot.extend(enc.to_bytes().into_iter().chain(ciphertext));
     }
-    slot.resize(super::keys::SLOT_BYTES, 0);
+    slot.resize(SLOT_BYTES, 0);
     slot
 }
 

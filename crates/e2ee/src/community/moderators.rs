@@ -7,10 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::account::Account;
 
-use super::{
-    entry::{Body, Entry},
-    revocations::Revocations,
-};
+use super::{body::Body, entry::Entry, revocations::Revocations};
 use crate::chat::MessageId;
 
 /// The ID of the founder's appointment.

@@ -7,7 +7,7 @@ use std::{
 
 use ourspace_protocol::account::Account;
 
-use super::entry::{Body, Entry};
+use super::{body::Body, entry::Entry};
 use crate::chat::MessageId;
 
 /// For each account and device, the epochs in which it was revoked, each with the entries that stay.

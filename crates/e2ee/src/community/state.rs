@@ -9,8 +9,10 @@ use ourspace_protocol::{
 };
 
 use super::{
-    entry::{Body, ChatLink, Entry, Posting, Presence, member_tag},
-    keys::{KeyGraph, PublicKey},
+    body::{Body, ChatLink, Posting, Presence},
+    entry::{Entry, member_tag},
+    key_graph::KeyGraph,
+    keys::PublicKey,
     moderators::{Appointment, appointments},
     revocations::Revocations,
 };

@@ -15,11 +15,13 @@ use serde::Serialize;
 
 use super::{Node, Otherwise, Snapshot, Wake};
 use crate::{
+    communities::{CommunityError, MemberState},
     people::events::{
         EventError,
         answered::{self, AnsweredEvent},
         guests,
     },
+    publishing::publish::PublishError,
     publishing::{
         compose::{Edit, EditOptions, Posted},
         events::EventChange,
@@ -139,6 +141,11 @@ impl Node {
             .item(organizer, id)?
             .filter(|_| is_account)
             .ok_or(EventError::NotFound)?;
+        let within = snapshot.community_of((organizer, id))?;
+        let community = within.and_then(|one| snapshot.community(one.id).ok());
+        if community.is_some_and(|one| one.state == MemberState::Banned) {
+            return Err(PublishError::from(CommunityError::Banned).into());
+        }
         drop(snapshot);
         let now = self.safe_time();
         let store = self.home().store();

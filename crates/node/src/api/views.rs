@@ -24,8 +24,8 @@ pub struct PostView {
     #[schemars(with = "Labeled<'_>")]
     pub item: ItemView,
     /// Present if the item is end-to-end encrypted: `friends`, the name of one of your groups, or
-    /// `group` for some of its author's friends. An item in a community has `community:ID`, and is not
-    /// encrypted. Such an item has no page at `url`. Another
+    /// `group` for some of its author's friends. An item in a community has `community:ID`, and is
+    /// encrypted only if that is private. Such an item has no page at `url`. Another
     /// network's post that is not public has `followers` or `mentioned`, and is not encrypted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audience: Option<String>,

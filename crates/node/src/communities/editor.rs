@@ -3,52 +3,28 @@
 use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
-    Invalid, Rng,
     chat::MessageId,
-    community::{
-        Body, Community, Content, Entry, Hint, MAX_HINTS, MAX_LISTED, Opened, Posting, Presence,
-        check_value, community_id, hint_key, member_tag, private_community_id,
-    },
-    file::encrypted_size,
-    group::{GroupId, MAX_NAME, Pass},
-    invitation::Ticket,
-    post::{self, FileKeys},
+    community::{Body, Community, Content, Entry, MAX_LISTED, Posting, Presence},
+    group::{GroupId, MAX_NAME},
+    post::FileKeys,
 };
 use ourspace_protocol::{
     account::Account,
-    dag::Cid,
-    eip712::TypedData as _,
-    feed::{
-        check::{self, forms::media_cid},
-        clean,
-        model::{Item, ItemId, Kind, Target},
-        state::FeedState as _,
-    },
-    grant::{Grant, PUBLISH, SignedGrant},
-    host::{Blob, community::FILE_BYTES},
-    signature::Scheme,
+    feed::{clean, model::Kind, state::FeedState as _},
+    grant::Grant,
     time::{MAX_MILLIS, Millis},
 };
-use ourspace_store::{EntryKind, Selection, Stage, Writer};
-use ourspace_wallet::SecretKey;
+use ourspace_store::{EntryKind, Selection, Writer};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
-    CommunityError, items,
-    keys::Rotation,
+    CommunityError,
     ledger::{Ledger, Signed},
     membership::{Membership, NotificationLevel},
     view::{MemberState, standing},
 };
-use crate::{
-    identity::Identity,
-    publishing::{
-        attach,
-        compose::{self, Draft, Edit, EditOptions},
-        publish::PublishError,
-    },
-};
+use crate::identity::Identity;
 
 type Result<T> = std::result::Result<T, CommunityError>;
 
@@ -86,57 +62,6 @@ pub(super) fn lists<T: Clone>(all: &[T]) -> Vec<Vec<T>> {
     }
 }
 
-/// The CID and the size of each of an item's files, as holders store it.
-fn stored_files<'i>(item: &'i Item, keys: &'i FileKeys) -> impl Iterator<Item = (Cid, u64)> + 'i {
-    item.files().filter_map(|file| match keys.get(&file.path) {
-        Some(key) => Some((key.cid, encrypted_size(file.size))),
-        None => Some((media_cid(&file.path)?.parse().ok()?, file.size)),
-    })
-}
-
-/// Gives a membership a link's pass, and the `use` entry that a holder has to accept. That is signed by a one-time
-/// account, so someone who only reads stays unnamed.
-pub(crate) fn use_link(
-    membership: &mut Membership,
-    own: Account,
-    ticket: Ticket,
-    rng: &mut Rng,
-    now: Millis,
-) -> std::result::Result<(), Invalid> {
-    let key = |bytes| SecretKey::from_bytes(bytes).map_err(|_| Invalid::Format);
-    let id = membership.id;
-    let [link_key, account, device] = [ticket.link_key(), rng.key(), rng.key()];
-    let [link_key, account, device] = [key(&link_key.0)?, key(&account.0)?, key(&device.0)?];
-    let salt = *membership.shared.salt.get_or_insert(MessageId(rng.bytes()));
-    let grant = Grant {
-        account: account.address(),
-        device: device.address(),
-        encryption_key_hash: [0; 32],
-        successor_hash: [0; 32],
-        scope: PUBLISH.to_owned(),
-        issued_at: 0,
-        expires_at: 1,
-        epoch: 0,
-    };
-    let scheme = Scheme::TypedData;
-    let grant = SignedGrant {
-        signature: account.sign_digest(&grant.signing_hash(scheme)),
-        scheme,
-        grant,
-    };
-    let tag = member_tag(id, own, Some(salt));
-    let content = Content {
-        pass: Some(Pass::new(&link_key, id, account.address(), 0)?),
-        ..Content::new(id, Body::Use { tag })
-    };
-    membership.joining = Some(Blob(content.sign(now, &grant, &device)?));
-    membership.shared.pass = Some(Pass::new(&link_key, id, own, 0)?);
-    membership.shared.link_secret = Some(ticket.community_secret());
-    membership.keys.owes_key = true;
-    membership.denial = None;
-    Ok(())
-}
-
 impl<'t, 'w> Editor<'t, 'w> {
     pub(crate) fn open(
         writer: &'t Writer<'w>,
@@ -156,38 +81,6 @@ impl<'t, 'w> Editor<'t, 'w> {
             own,
             identity,
         })
-    }
-
-    /// Founds a community.
-    pub(crate) fn create(
-        writer: &'t Writer<'w>,
-        identity: &'t Identity,
-        name: &str,
-        is_private: bool,
-        now: Millis,
-    ) -> Result<Self> {
-        let name = name_of(name)?;
-        let mut rng = attach::rng()?;
-        let salt = MessageId(rng.bytes());
-        let secret = is_private.then(|| rng.key());
-        let psk = secret.as_ref().map(check_value);
-        let id = match psk {
-            Some(psk) => private_community_id(identity.account, salt, psk),
-            None => community_id(identity.account, salt),
-        };
-        let mut membership = Membership::new(id, &name, now);
-        membership.backfill = None;
-        membership.shared.psk = secret;
-        membership.begin(writer.private())?;
-        let mut editor = Self::open(writer, identity, id, now)?;
-        editor.sign(vec![Content::new(id, Body::Create { salt, psk })])?;
-        if is_private {
-            editor.rotate()?;
-            editor.publish_key()?;
-            editor.share_keys(Rotation::Never)?;
-        }
-        editor.decide(Body::Name { name })?;
-        Ok(editor)
     }
 
     pub(crate) fn state(&self) -> Result<&Community> {
@@ -250,7 +143,7 @@ impl<'t, 'w> Editor<'t, 'w> {
         self.sign(vec![self.content(body, last_round)?])
     }
 
-    fn content(&self, body: Body, last_round: Option<u32>) -> Result<Content> {
+    pub(super) fn content(&self, body: Body, last_round: Option<u32>) -> Result<Content> {
         let state = self.state()?;
         if body.is_item() {
             self.check_standing()?;
@@ -307,126 +200,8 @@ impl<'t, 'w> Editor<'t, 'w> {
         Ok(all.into_iter().map(content).collect())
     }
 
-    /// Publishes a new item. Like a public one, it is published once for each idempotency key, and a like once.
-    pub(crate) fn post(
-        &mut self,
-        draft: Draft,
-        stage: Option<Stage<'_>>,
-        keys: &FileKeys,
-    ) -> Result<(ItemId, bool)> {
-        let writer = self.ledger.writer;
-        let private = writer.private();
-        let key = draft.key;
-        let parent = match draft.relation.target() {
-            Some(&Target::Item(account, id)) => private.item((account, id))?,
-            _ => None,
-        };
-        let parent = parent.filter(|row| row.community().is_some());
-        let thread = parent
-            .as_ref()
-            .map(|row| Target::Item(row.root.0, row.root.1));
-        let mut item = compose::new_item(self.ledger.now, draft, thread)?;
-        if let Some(id) = compose::published_in(writer, key)? {
-            return Ok((id, false));
-        }
-        if let Some(parent) = parent.filter(|_| item.kind == Kind::Like) {
-            for (like, _) in private.reactions((parent.author, parent.item.id))? {
-                let is_same = |old: &Item| old.about == item.about && old.more == item.more;
-                if like.0 == self.own
-                    && private
-                        .item(like)?
-                        .is_some_and(|old| is_same(&old.item) && old.item.kind == Kind::Like)
-                {
-                    return Ok((like.1, false));
-                }
-            }
-        }
-        let feed = writer.feed(self.own)?;
-        item.id = compose::fresh_id(&feed)?;
-        if item.kind.is_post() && item.labels.language.is_none() {
-            item.labels.language = feed.profile()?.language.value;
-        }
-        self.write_item(&item, keys, None)?;
-        if item.kind.is_post() && self.presence()?.0 == Presence::Left {
-            self.set_presence(Presence::Quiet)?;
-        }
-        stage.map_or(Ok(()), |stage| writer.keep(stage))?;
-        for (cid, size) in stored_files(&item, keys) {
-            private.note_community_file(&self.ledger.row, cid, size)?;
-        }
-        compose::remember(writer, key, item.id)?;
-        Ok((item.id, true))
-    }
-
-    fn write_item(&mut self, item: &Item, keys: &FileKeys, last_round: Option<u32>) -> Result<()> {
-        check::item(item).map_err(PublishError::from)?;
-        let is_private = self.state()?.is_private();
-        if stored_files(item, keys).any(|(_, size)| size > FILE_BYTES) {
-            return Err(CommunityError::FileSize);
-        } else if item
-            .files()
-            .any(|file| keys.contains_key(&file.path) != is_private)
-        {
-            // The files were staged when only the link had said whether the community is private.
-            return Err(CommunityError::NotSynced);
-        }
-        let mut keys = keys.clone();
-        keys.retain(|path, _| item.files().any(|file| file.path == *path));
-        let mut content = self.content(
-            Body::Item {
-                item: Box::new(item.clone()),
-            },
-            last_round,
-        )?;
-        if last_round.is_none() {
-            content.hints = self.hints(item)?;
-        }
-        self.store(vec![self.signed(content, &keys)?])
-    }
-
-    /// The hints for the authors of an item's target and thread, and for those whom it mentions.
-    fn hints(&self, item: &Item) -> Result<Vec<Hint>> {
-        let mut members = Vec::new();
-        if let Some(&Target::Item(account, _)) = item.about.as_ref().map(|about| &about.target) {
-            members.push(account);
-        }
-        members.extend(
-            post::root(self.own, item)
-                .filter(|_| item.kind == Kind::Reply)
-                .map(|(account, _)| account),
-        );
-        members.extend(&item.labels.mentions);
-        members.retain(|one| *one != self.own);
-        let psk = self.membership()?.shared.psk.as_ref();
-        let hint =
-            |member: &Account| Hint::new(&hint_key(self.id, psk, *member), self.own, item.id);
-        Ok(Vec::from_iter(BTreeSet::from_iter(
-            members.iter().take(MAX_HINTS).map(hint),
-        )))
-    }
-
-    /// Publishes a new version of an item. Returns whether it differs.
-    pub(crate) fn edit(&mut self, id: ItemId, edit: Edit, options: &EditOptions) -> Result<bool> {
-        let keyring = &self.membership()?.keys.keyring;
-        let old = items::readable(
-            self.ledger.writer.private(),
-            &self.ledger.row,
-            keyring,
-            (self.own, id),
-        )?;
-        let (Opened { entry, files }, _) = old.ok_or(CommunityError::NoPost)?;
-        let Body::Item { item } = &entry.content.body else {
-            return Err(CommunityError::NoPost);
-        };
-        let new = compose::edited(item, edit, options, self.ledger.now)?;
-        new.map_or(Ok(false), |new| {
-            self.write_item(&new, &files, Some(entry.content.round))
-                .map(|()| true)
-        })
-    }
-
     /// The presence that the user has stated last, with the round of that entry.
-    fn presence(&self) -> Result<(Presence, Option<u32>)> {
+    pub(super) fn presence(&self) -> Result<(Presence, Option<u32>)> {
         let stated = self
             .ledger
             .select(&Selection::AuthorKind(self.own, EntryKind::Member))?;

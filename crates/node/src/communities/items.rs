@@ -13,8 +13,7 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
 };
 use ourspace_store::{
-    CommunityRow, EntryKind, Private, PrivateItem, PrivateNotice, Selection, StoreError,
-    StoredEntry, Writer,
+    CommunityRow, Private, PrivateItem, PrivateNotice, Selection, StoreError, StoredEntry, Writer,
 };
 
 use super::membership::{Membership, NotificationLevel};
@@ -42,25 +41,6 @@ pub(crate) fn newest(
     post: PostId,
 ) -> Result<Option<StoredEntry>, StoreError> {
     Ok(versions(private, row, post)?.into_iter().next())
-}
-
-/// Whether an item was deleted or removed in one of the user's communities.
-pub(crate) fn is_erased(private: Private<'_>, post: PostId) -> Result<bool, StoreError> {
-    for membership in Membership::all(private)? {
-        if let Some(row) = private.community(membership.id)?
-            && private
-                .community_entries(&row, &Selection::Post(post), usize::MAX)?
-                .iter()
-                .any(is_erasure)
-        {
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
-pub(super) fn is_erasure(one: &StoredEntry) -> bool {
-    one.verdict == Verdict::Shown && EntryKind::of(&one.entry) == EntryKind::Erasure
 }
 
 /// The newest version of an item that some keys decrypt.

@@ -21,8 +21,9 @@ use ourspace_store::{
 };
 
 use super::{
-    items::{self, Reader, is_erasure},
+    items::{self, Reader},
     membership::{Backfill, Membership},
+    progress::HolderState,
 };
 use crate::people::links::ManagedLink;
 
@@ -91,14 +92,13 @@ pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<C
 
 /// Brings the memberships of a restored backup in step with its entries. A mirror's increments have only the
 /// memberships, so a moderator must not take the entries for the whole history.
-pub(crate) fn after_restore(
-    writer: &Writer<'_>,
-    own: Account,
-    has_mirror: bool,
-    now: Millis,
-) -> Result<()> {
+pub(crate) fn after_restore(writer: &Writer<'_>, own: Account, now: Millis) -> Result<()> {
+    let holders = writer.private().documents::<HolderState>()?;
     for membership in Membership::all(writer.private())? {
-        let is_behind = writer.private().add_community(membership.id)?.sum == 0 || has_mirror;
+        let is_behind = writer.private().add_community(membership.id)?.sum == 0
+            || holders
+                .iter()
+                .any(|one| one.progress.contains_key(&membership.id));
         if let Some(mut ledger) =
             Ledger::open(writer, own, membership.id, now)?.filter(|_| is_behind)
         {
@@ -437,6 +437,10 @@ impl<'t, 'w> Ledger<'t, 'w> {
     pub(crate) fn newest(&self, post: PostId) -> Result<Option<StoredEntry>> {
         items::newest(self.writer.private(), &self.row, post)
     }
+}
+
+fn is_erasure(one: &StoredEntry) -> bool {
+    one.verdict == Verdict::Shown && EntryKind::of(&one.entry) == EntryKind::Erasure
 }
 
 #[cfg(test)]

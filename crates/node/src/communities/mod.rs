@@ -5,6 +5,8 @@
 //! ledger       stores the entries that count, and judges them again when the state changes
 //! items        shows a community's items beside the decrypted ones, so threads, polls and search work unchanged
 //! editor       signs the user's entries
+//! entering     founds one, or joins it
+//! posting      the user's items
 //! moderation   a moderator's decisions
 //! keys         publishes, shares and replaces the keys of a private one
 //! holders      the peers that keep a community
@@ -15,6 +17,7 @@
 //! ```
 
 pub(crate) mod editor;
+pub(crate) mod entering;
 mod error;
 pub(crate) mod holders;
 pub(crate) mod items;
@@ -23,6 +26,7 @@ pub(crate) mod ledger;
 pub(crate) mod membership;
 pub(crate) mod moderation;
 pub mod page;
+mod posting;
 pub(crate) mod progress;
 pub(crate) mod serve;
 pub(crate) mod view;

@@ -182,10 +182,7 @@ impl Editor<'_, '_> {
             self.require_history()?;
         }
         if state.is_private() {
-            let links = Vec::from_iter(state.links.keys().copied());
-            links
-                .into_iter()
-                .try_for_each(|link| self.close_link(link))?;
+            self.close_all_links()?;
         }
         let mut kept = self
             .ledger
@@ -300,6 +297,11 @@ impl Editor<'_, '_> {
             }
         }
         self.share_keys(rotation)
+    }
+
+    pub(crate) fn close_all_links(&mut self) -> Result<()> {
+        let links = Vec::from_iter(self.state()?.links.keys().copied());
+        links.into_iter().try_for_each(|link| self.close_link(link))
     }
 
     /// Admits a link's users, and revokes it. A private community admits only those whom it lists.

@@ -37,8 +37,8 @@ const MAX_FILES: usize = 200;
 /// The most uploads in progress, and how long one may pause before another replaces it.
 const MAX_UPLOADS: usize = 8;
 const UPLOAD_TIMEOUT: Millis = 30_000;
-/// An older item is no news: someone is refilling this holder.
-const NEWS_AGE: Millis = 86_400_000;
+/// An older item causes no alert: someone is refilling this holder.
+const RECENT: Millis = 86_400_000;
 
 /// The first of some entries that fit in a page.
 pub(crate) fn page(mut all: Vec<StoredEntry>) -> Vec<StoredEntry> {
@@ -120,7 +120,7 @@ pub(crate) struct Call<'a> {
     /// Tests whether the community may grow.
     pub(crate) has_space: &'a dyn Fn(&CommunityRow) -> Result<bool>,
     /// Gets the recent items that the peer has added, and that members will see.
-    pub(crate) on_news: &'a dyn Fn(&Ledger<'_, '_>, &[Entry]) -> Result<()>,
+    pub(crate) on_recent: &'a dyn Fn(&Ledger<'_, '_>, &[Entry]) -> Result<()>,
 }
 
 /// A community, if a peer may read it here.
@@ -210,31 +210,31 @@ impl Call<'_> {
         if batch.is_empty() {
             return Ok(invalid);
         }
-        let is_news = |one: &&Entry| {
+        let is_recent = |one: &&Entry| {
             one.content.body.is_item()
                 && one.content.round == 0
-                && one.date.abs_diff(self.now) < NEWS_AGE
+                && one.date.abs_diff(self.now) < RECENT
         };
         let recent = Vec::from_iter(
             batch
                 .iter()
                 .map(|one| &one.entry)
-                .filter(is_news)
+                .filter(is_recent)
                 .map(|one| one.id),
         );
         let rejection = self.edit(row, |ledger| {
             let rejection = ledger.receive(batch)?;
-            let mut news = Vec::new();
+            let mut shown = Vec::new();
             for id in recent {
                 let stored = ledger.select(&Selection::Id(id.0))?.pop();
-                news.extend(
+                shown.extend(
                     stored
                         .filter(|one| one.verdict == Verdict::Shown)
                         .map(|one| one.entry),
                 );
             }
-            if !news.is_empty() {
-                (self.on_news)(ledger, &news)?;
+            if !shown.is_empty() {
+                (self.on_recent)(ledger, &shown)?;
             }
             Ok(rejection)
         })?;

@@ -243,7 +243,7 @@ impl Host {
     pub(crate) fn web_origin(&self) -> Option<String> {
         let origin = self.response.origin.clone();
         origin
-            .filter(|origin| handles::is_website(&format!("{origin}/@x/")))
+            .filter(|origin| handles::is_website(&format!("{origin}/@name/")))
             .or_else(|| self.page_origin())
     }
 

@@ -224,6 +224,19 @@ impl Private<'_> {
         Ok(count.unwrap_or(0) as usize)
     }
 
+    /// Whether an item was deleted or removed in any community.
+    pub fn is_erased_in_community(&self, post: PostId) -> Result<bool> {
+        let sql = "SELECT 1 FROM community_entry WHERE community IN (SELECT number FROM community)
+                   AND target = ? AND +kind = ? AND +verdict = 0";
+        Ok(self
+            .one(
+                sql,
+                params![post_key(post), EntryKind::Erasure as u8],
+                |_| Ok(()),
+            )?
+            .is_some())
+    }
+
     /// The checksum of each bucket.
     pub fn community_sums(&self, of: &CommunityRow) -> Result<Vec<u64>> {
         let sql = "SELECT bucket, sum FROM community_sum WHERE community = ?";

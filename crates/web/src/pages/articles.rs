@@ -10,8 +10,11 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
-use ourspace_node::blog::articles::{ArticleDraft, Content};
-use ourspace_protocol::feed::model::ItemId;
+use ourspace_node::{
+    blog::articles::{ArticleDraft, Content},
+    communities::of_audience,
+};
+use ourspace_protocol::{feed::model::ItemId, tox::Peer};
 use serde_json::json;
 
 use super::{
@@ -43,9 +46,17 @@ struct List {
     shell: Shell,
     drafts: Vec<ArticleDraft>,
     now: u64,
+    communities: Vec<(Peer, String)>,
 }
 
 impl List {
+    /// A community's name in place of its ID, or else the audience as it is.
+    fn audience_name<'a>(&'a self, audience: &'a str) -> &'a str {
+        let mut all = self.communities.iter();
+        let found = all.find(|(id, _)| Some(*id) == of_audience(audience));
+        found.map_or(audience, |(_, name)| name)
+    }
+
     /// Live updates would replace their forms.
     fn has_posts(&self) -> bool {
         self.drafts.iter().any(|draft| draft.post.is_some())
@@ -82,6 +93,7 @@ fn list(request: &PageRequest) -> PageResult {
     html(&List {
         shell: shell(request, "articles")?,
         drafts: request.snapshot()?.drafts()?,
+        communities: request.snapshot()?.community_names()?,
         now: request.node().now(),
     })
 }

@@ -1,7 +1,7 @@
 //! Messages as a conversation shows them: albums, links, mentions and authors.
 
 use ourspace_node::messages::{ChatView, Download, MessageView};
-use ourspace_protocol::{account::Account, web_links};
+use ourspace_protocol::{account::Account, feed::model::Target, web_links};
 
 use super::error::PageError;
 use crate::{
@@ -50,6 +50,8 @@ impl Bubble {
 pub(super) enum Piece {
     Text,
     Link(String),
+    /// An `ourspace:` link to a post, with the path of its page.
+    Post(String),
     /// A mention. It is not a link, because several members may have the same name.
     Mention,
 }
@@ -67,6 +69,15 @@ pub(super) fn pieces(text: &str, group: Option<&ChatView>) -> Vec<(String, Piece
             .flat_map(|group| group.mentions(text))
             .map(|(range, _)| (range, Piece::Mention)),
     );
+    for (start, _) in text.match_indices("ourspace:0x") {
+        let word = text[start..].split_whitespace().next().unwrap_or_default();
+        if let Ok(Target::Item(account, id)) = word.parse() {
+            marked.push((
+                start..start + word.len(),
+                Piece::Post(format!("/at/{account}/{id}")),
+            ));
+        }
+    }
     marked.sort_by_key(|(range, _)| range.start);
     let mut all = Vec::new();
     let mut done = 0;

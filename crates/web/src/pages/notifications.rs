@@ -2,7 +2,9 @@
 
 use askama::Template;
 use axum::response::IntoResponse as _;
-use ourspace_node::{api::Notification, payments::Status, people::friends::FriendState};
+use ourspace_node::{
+    api::Notification, communities::of_audience, payments::Status, people::friends::FriendState,
+};
 use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
 use super::{
@@ -197,7 +199,11 @@ pub(super) fn reason(
         Some(Status::Confirmed) => view.words.t("reason-tip"),
         Some(_) => view.words.t("tip-claimed"),
         None if one.reason == "like"
-            && item.as_ref().is_some_and(|like| like.audience.is_some()) =>
+            && item.as_ref().is_some_and(|like| {
+                like.audience
+                    .as_deref()
+                    .is_some_and(|one| of_audience(one).is_none())
+            }) =>
         {
             view.words.t("reason-like-private")
         }

@@ -166,8 +166,11 @@ impl Communities<'_> {
                 editor.set_presence(Presence::Left)?;
                 editor.withdraw_keys()?;
             }
-            if view.state == MemberState::Moderator && !is_alone {
-                editor.apply(Decision::Dismiss(editor.own))?;
+            match view.state {
+                // Nobody should join a community that has no moderator.
+                MemberState::Moderator if is_alone => editor.close_all_links()?,
+                MemberState::Moderator => editor.apply(Decision::Dismiss(editor.own))?,
+                _ => {}
             }
             Ok(membership::end(
                 editor.ledger.writer,

@@ -34,7 +34,7 @@ impl Communities<'_> {
             now: self.0.now(),
             uploads: &self.0.uploads,
             has_space: &has_space,
-            on_news: &|ledger, new| {
+            on_recent: &|ledger, new| {
                 hosting::alert_queue::check_community(ledger.writer, &ledger.row, new, ledger.now)
             },
         };

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     communities::{
         CommunityError, CommunityView, MemberState,
-        editor::use_link,
+        entering::use_link,
         ledger,
         membership::{self, Membership, id_of},
     },

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
+use ourspace_e2ee::{community::Community, group::GroupId};
 use ourspace_protocol::{
     account::Account,
     feed::model::ItemId,
     limits::NOTICE_LIFE,
     time::{MAX_MILLIS, Millis},
 };
-use ourspace_store::{EventAnswer, Private, PrivateNotice, Reader, StoreError, Writer};
+use ourspace_store::{EventAnswer, Private, PrivateNotice, Reader, Selection, StoreError, Writer};
 
 use super::{ANSWERED, EventError, stored};
 use crate::{home::Home, people::friends::roster::Roster};
@@ -44,6 +45,30 @@ pub(crate) fn receive(
     private.put_event_answer(answer).map(|()| true)
 }
 
+/// Tests whether an account may answer a community's events: it is not banned, and a member if that is private.
+fn guests_of(
+    private: Private<'_>,
+    id: GroupId,
+) -> Result<Option<impl Fn(Account) -> bool + use<>>, StoreError> {
+    let Some(row) = private.community(id)? else {
+        return Ok(None);
+    };
+    let mut entries = Vec::new();
+    for selection in [Selection::State, Selection::MemberKeys] {
+        let stored = private.community_entries(&row, &selection, usize::MAX)?;
+        entries.extend(stored.into_iter().map(|one| one.entry));
+    }
+    Ok(Community::of(id, &entries).map(|state| {
+        let members = state.is_private().then(|| state.members(&entries));
+        move |account| {
+            !state.bans.contains_key(&account)
+                && members
+                    .as_ref()
+                    .is_none_or(|all| all.contains_key(&account))
+        }
+    }))
+}
+
 /// Tests whether an account's answer to an event counts. Anyone can see the ID of an encrypted post, so for
 /// one of those it has to be in the audience.
 fn eligibility<'r>(
@@ -52,10 +77,10 @@ fn eligibility<'r>(
     event: ItemId,
 ) -> Result<impl Fn(Account) -> Result<bool, StoreError> + 'r, StoreError> {
     let private = reader.private()?;
-    let audience = match private
-        .item((own, event))?
-        .filter(|row| row.community().is_none())
-    {
+    let item = private.item((own, event))?;
+    let community = item.as_ref().and_then(|row| row.community());
+    let community = community.map_or(Ok(None), |id| guests_of(private, id))?;
+    let audience = match item.filter(|row| row.community().is_none()) {
         Some(row) => Some((Roster::load(private, own)?, row.audience)),
         None => None,
     };
@@ -63,7 +88,11 @@ fn eligibility<'r>(
         let is_invited = audience
             .as_ref()
             .is_none_or(|(roster, audience)| roster.reads(account, *audience));
-        Ok(is_invited && !reader.denies_account(account)?)
+        Ok(is_invited
+            && community
+                .as_ref()
+                .is_none_or(|may_answer| may_answer(account))
+            && !reader.denies_account(account)?)
     })
 }
 

@@ -15,7 +15,6 @@ use ourspace_store::{Reader, StoreError};
 
 use super::friends::FriendError;
 use crate::{
-    communities::items,
     publishing::{events::EventFieldError, publish::PublishError},
     reading::read::ReadError,
 };
@@ -75,5 +74,5 @@ fn stored(
 
 fn is_deleted(reader: &Reader<'_>, organizer: Account, id: ItemId) -> Result<bool, ReadError> {
     Ok(reader.feed(organizer)?.tombstone(id)?.is_some()
-        || items::is_erased(reader.private()?, (organizer, id))?)
+        || reader.private()?.is_erased_in_community((organizer, id))?)
 }

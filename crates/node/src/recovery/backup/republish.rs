@@ -9,7 +9,6 @@
 use crate::home::{catch_up::transitions, copies, held};
 use crate::{
     communities::ledger,
-    hosting::client,
     identity::{device_trust, grant_of, vault},
     messages::KNOWN_DEVICES,
 };
@@ -50,7 +49,6 @@ pub(crate) fn begin(
         false => Behind::Own,
     };
     let this = address()?;
-    let has_mirror = !client::hosts(&home.store().read()?)?.is_empty();
     Ok(home.store().write(|writer| {
         device_trust::begin(writer, own, this)?;
         let mut others: Vec<Account> = writer
@@ -67,7 +65,7 @@ pub(crate) fn begin(
             .filter(|grant| has_keys && grant.expires_at >= now)
             .map(|grant| grant.epoch);
         transitions::restored(writer, behind, readable, &others)?;
-        ledger::after_restore(writer, own, has_mirror, now)?;
+        ledger::after_restore(writer, own, now)?;
         // Backups of earlier releases have it, and browsers may have been signed out since.
         writer.remove_setting("web.key")?;
         copies::note_rollback(writer)?;
