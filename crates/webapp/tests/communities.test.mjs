@@ -37,7 +37,7 @@ test("a phone founds a private community, and another joins, reads its history a
 
   const cy = new Phone(t);
   await cy.open(link);
-  await cy.page.getByText("the private community “Town choir <b>”").waitFor();
+  await cy.page.getByText(/the private community “\u2068?Town choir <b>/).waitFor();
   await cy.page.fill("[name=name]", "Cy");
   await cy.page.click("[data-text=join]");
   await cy.sees("Town choir <b>");

@@ -20,7 +20,7 @@ use std::{
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
     Goal, TABLE, line, loopback_bytes, median,
-    program::{self, Running},
+    program::{self, ALONE, Running},
 };
 use ourspace_e2ee::group::GroupId;
 use ourspace_node::Home;
@@ -31,7 +31,8 @@ const ROUNDS: u32 = 9;
 /// The time from one post to the next, and that in which idle traffic is counted.
 const PAUSE: Duration = Duration::from_secs(4);
 const IDLE: Duration = Duration::from_mins(1);
-const MIRROR_PORT: &str = "18445";
+/// The mirror keeps its ports, which are in the link.
+const MIRROR: [&str; 5] = ["--local", "--feed-port", "18444", "--node-port", "18445"];
 
 #[derive(Clone, Copy)]
 struct Size {
@@ -79,16 +80,9 @@ impl Bench {
         program::json(&self.program, &self.folder.path().join(name), arguments)
     }
 
-    fn start(&self, name: &str, port: &str) -> Result<Member> {
+    fn start(&self, name: &str, options: &[&str]) -> Result<Member> {
         let home = self.folder.path().join(name);
-        let options = [
-            "--local",
-            "--no-tox",
-            "--feed-port",
-            "0",
-            "--node-port",
-            port,
-        ];
+        let options = [options, &["--no-tox"]].concat();
         Ok(Member {
             node: Running::start(Command::new(&self.program), &home, &options)?,
             home: Home::open_reader(&home)?,
@@ -97,13 +91,13 @@ impl Bench {
 
     fn newcomer(&self, name: &str) -> Result<Member> {
         self.run(name, &["init", "--yes"])?;
-        self.start(name, "0")
+        self.start(name, &ALONE)
     }
 
     /// Founds a community, and leaves it with its history on a stopped mirror. Returns its link and its ID.
     fn found(&self, size: Size) -> Result<(String, GroupId)> {
         self.run("mirror", &["init", "--mirror-only"])?;
-        let mirror = self.start("mirror", MIRROR_PORT)?;
+        let mirror = self.start("mirror", &MIRROR)?;
         let founder = self.newcomer("founder")?;
         let pairing = self.run("mirror", &["host", "pair"])?;
         self.run("founder", &["host", "add", text(&pairing["code"])?])?;
@@ -118,9 +112,12 @@ impl Bench {
         self.run("founder", &["host", "wait"])?;
         founder.node.stop()?;
         mirror.node.stop()?;
-        let link = text(&link["link"])?.to_owned();
-        let id = fill::run(&self.folder.path().join("mirror"), &link, size)?;
-        Ok((link, id))
+        let id = fill::run(
+            &self.folder.path().join("mirror"),
+            text(&link["link"])?,
+            size,
+        )?;
+        Ok((text(&link["url"])?.to_owned(), id))
     }
 
     /// Joins, and waits for the whole history. The first to join is measured.
@@ -147,7 +144,8 @@ impl Bench {
                 Ok(member.checksum(id)? == mirror.checksum(id)?)
             })?;
             line("whole history", begin.elapsed().as_secs_f64(), "s", None);
-            sleep(PAUSE);
+            // The attempts to reach the founder become rare.
+            sleep(2 * IDLE);
             let bytes = loopback_bytes()?;
             sleep(IDLE);
             line(
@@ -162,7 +160,7 @@ impl Bench {
 
     fn measure(&self, size: Size) -> Result<()> {
         let (link, id) = self.found(size)?;
-        let mirror = self.start("mirror", MIRROR_PORT)?;
+        let mirror = self.start("mirror", &MIRROR)?;
         let mut online: Vec<Member> = Vec::new();
         for number in 0..size.online {
             online.push(self.join(number, &link, &mirror, id)?);
@@ -178,7 +176,7 @@ impl Bench {
         let client = Client::sign_in(&author.node.app)?;
         let post = json!({ "text": "Who has the scores for Sunday?", "audience": format!("community:{}", id.peer()) });
         // A first post announces its author's node as a holder, to which all then connect.
-        client.json("POST /api/v1/posts", &post)?;
+        client.json("POST /api/v1/items", &post)?;
         sleep(5 * PAUSE);
 
         let readers = Vec::from_iter(online.iter().skip(1).map(|one| one.node.pid()));
@@ -195,7 +193,7 @@ impl Bench {
         let mut delays = Vec::new();
         for _ in 0..ROUNDS {
             let begin = Instant::now();
-            client.json("POST /api/v1/posts", &post)?;
+            client.json("POST /api/v1/items", &post)?;
             let sum = author.checksum(id)?;
             for one in &online {
                 until("a post", Duration::from_millis(5), || {
