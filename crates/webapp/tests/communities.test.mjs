@@ -53,6 +53,7 @@ test("a phone founds a private community, and another joins, reads its history a
 
   await bea.go(path);
   await bea.app.getByText("Posts waiting for approval: 1").click();
+  await bea.sees("Approving someone");
   await bea.inspect("community-held");
   await bea.press("Approve");
   await ada.sees("Hello from Cy", "timeline", "--community", id);
@@ -71,6 +72,8 @@ test("a phone founds a private community, and another joins, reads its history a
     return bea.app.getByText("Open the reported post").isVisible();
   });
   await bea.inspect("community-report");
+  await bea.press("Accept");
+  await bea.go(`/messages/${account}`);
   await bea.app.getByText("Open the reported post").click();
   await bea.sees("Before anyone came");
   await cy.go(path);
