@@ -2,13 +2,11 @@
 
 const TICKET_BYTES = 24;
 const GROUP_ID_BYTES = 32;
-/** The kinds of community, by the byte before the name. */
-const COMMUNITIES = new Map(
-  /** @type {const} */ ([
-    [0xff, "community"],
-    [0xfe, "privateCommunity"],
-  ]),
-);
+/** The kinds of community, by the byte before the name. @type {Map<number, "community" | "privateCommunity">} */
+const COMMUNITIES = new Map([
+  [0xff, "community"],
+  [0xfe, "privateCommunity"],
+]);
 const CHECKSUM_BYTES = 4;
 const MINUTE_MS = 60_000;
 const BASE32 = "abcdefghijklmnopqrstuvwxyz234567";
