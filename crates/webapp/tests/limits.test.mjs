@@ -87,3 +87,26 @@ test("a file in a message can have 16 MiB, and survives a restore", async (t) =>
     16 << 20,
   );
 });
+
+test("a community's files beyond 150 MB are evicted, so new posts keep arriving", async (t) => {
+  const { ada } = await club(t);
+  const { id } = await ada.run("community", "create", "Choir");
+  const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).link, "Bea");
+  async function play(number) {
+    await bea.go(`/communities/${id}`);
+    const audio = bea.app.locator(".post", { hasText: `Song ${number}.` }).locator("audio");
+    const size = () => audio.evaluate(async (one) => (await (await fetch((one.querySelector("source") ?? one).src)).blob()).size);
+    await until(`song ${number}`, async () => (await size()) > 24e6);
+  }
+  for (let number = 1; number <= 12; number++) {
+    const path = recording(24);
+    await ada.run("post", `Song ${number}.`, "--community", id, "--media", path, "--alt", "Noise");
+    rmSync(path);
+    await ada.run("host", "wait");
+    await play(number);
+  }
+  await play(1);
+  const usage = await bea.page.evaluate(async () => (await navigator.storage.estimate()).usage);
+  t.diagnostic(`${usage} bytes`);
+  assert.ok(usage < 260e6);
+});

@@ -114,10 +114,10 @@ impl Private<'_> {
         self.all(&sql, [cid.to_bytes()], row_of)
     }
 
-    /// Notes that a file which an entry names is stored.
+    /// Notes that a file which an entry names is stored. Its row becomes the last, so it is evicted last.
     pub fn note_community_file(&self, of: &CommunityRow, cid: Cid, size: u64) -> Result<()> {
-        let sql =
-            "UPDATE community_file SET bytes = ? WHERE cid = ? AND community = ? AND bytes IS NULL";
+        let sql = "UPDATE community_file SET bytes = ?, rowid = (SELECT max(rowid) + 1 FROM community_file)
+                   WHERE cid = ? AND community = ? AND bytes IS NULL";
         if self.execute(sql, params![int(size), cid.to_bytes(), of.number])? > 0 {
             let sql = "UPDATE community SET bytes = bytes + ?, files = files + 1 WHERE number = ?";
             self.execute(sql, [int(size), of.number])?;
@@ -188,6 +188,24 @@ impl Writer<'_> {
             if size > 0 && !self.is_needed(cid)? {
                 self.purge(cid)?;
             }
+        }
+        Ok(())
+    }
+
+    /// Evicts a community's files, in the order in which they were stored, until its size is within `limit`.
+    pub fn evict_community_files(&self, own: Account, id: GroupId, limit: u64) -> Result<()> {
+        let private = self.private();
+        let oldest = "SELECT cid, bytes FROM community_file WHERE community = ? AND bytes IS NOT NULL
+                      ORDER BY rowid LIMIT 1";
+        while let Some(of) = private.community(id)?.filter(|one| one.bytes > limit)
+            && let Some((cid, size)) =
+                private.one(oldest, [of.number], |row| Ok((cid_of(row)?, uint(row, 1)?)))?
+        {
+            let sql = "UPDATE community_file SET bytes = NULL WHERE cid = ? AND community = ?";
+            private.execute(sql, params![cid.to_bytes(), of.number])?;
+            let sql = "UPDATE community SET bytes = bytes - ? WHERE number = ?";
+            private.execute(sql, [int(size), of.number])?;
+            self.evict(own, cid)?;
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     communities::{
         ledger::MAX_BYTES,
-        progress::HolderState,
+        progress::{HolderState, has_unsent},
         serve::{read_file, store_file},
     },
     home::disk,
@@ -31,6 +31,8 @@ const UPLOAD_DELAY: Backoff = Backoff::new(Duration::from_secs(10), Duration::fr
 /// The most missing files that are considered, and the most that one turn downloads.
 const MAX_MISSING: usize = 2_000;
 const MAX_DOWNLOADS: usize = 8;
+/// The size of a community beyond which the browser app evicts its files.
+const EVICTION_BYTES: u64 = MAX_BYTES / 4 * 3;
 
 impl Exchange<'_> {
     fn row(&self) -> Result<Option<CommunityRow>> {
@@ -64,7 +66,10 @@ impl Exchange<'_> {
         {
             self.upload_missing(&row).await?;
         }
-        if IN_BROWSER || row.bytes > MAX_BYTES / 2 || disk::is_full(self.node.home().path()) {
+        if IN_BROWSER {
+            return self.evict_files(&row);
+        }
+        if row.bytes > MAX_BYTES / 2 || disk::is_full(self.node.home().path()) {
             return Ok(());
         }
         let transfers = &mut self.remote.transfers;
@@ -85,6 +90,21 @@ impl Exchange<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Keeps the files that a phone has shown from crowding out new posts. Its own stay until its mirror has them.
+    fn evict_files(&self, row: &CommunityRow) -> Result<()> {
+        let store = self.node.home().store();
+        let peer = &self.holder.address.peer;
+        if row.bytes <= EVICTION_BYTES || !self.holder.is_own {
+            return Ok(());
+        }
+        Ok(store.write(|writer| {
+            if has_unsent(writer.private(), peer, &[self.id])? {
+                return Ok(());
+            }
+            writer.evict_community_files(self.node.account(), self.id, EVICTION_BYTES)
+        })?)
     }
 
     async fn upload_missing(&mut self, row: &CommunityRow) -> Result<()> {
