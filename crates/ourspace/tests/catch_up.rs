@@ -363,14 +363,22 @@ fn a_device_that_is_not_approved_cannot_vouch_for_the_friend_list() {
 #[test]
 fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missing() {
     let mirror = mirror();
-    let mut first = crate::hosting::user_of(&mirror);
+    refuses_while_changes_are_missing(crate::hosting::user_of(&mirror), close_laptop);
+}
+
+#[test]
+fn nothing_is_sent_either_if_only_a_follower_answers() {
+    refuses_while_changes_are_missing(owner::node(), Node::stop);
+}
+
+fn refuses_while_changes_are_missing(mut first: Node, turn_off: fn(&mut Node)) {
     let bea = owner::node();
     bea.follow(&first.account, &first);
     befriend(&first, &bea);
     let mut second = crate::messages::second_device(&first);
     crate::messages::catches_up(&first, &second, "Linked");
     second.kill();
-    close_laptop(&mut first);
+    turn_off(&mut first);
 
     // Only the record of the second device's last change gets out.
     second.post(&["Lost with the device"]);
@@ -383,6 +391,7 @@ fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missin
     let records = Vec::from_iter(heads.unwrap().iter().cloned());
     take(&Home::open(&first.shell.home()).unwrap(), &records).unwrap();
     first.start();
+    first.dial(&bea);
     let words = ["post", "--audience", "friends", "Typed"];
     assert!(
         first

@@ -138,7 +138,7 @@ impl OwnFeed<'_> {
     /// devices, and this one cannot tell whether it lacks a removal.
     ///
     /// # Errors
-    /// With [`Otherwise::Send`], [`HostError::MissingChanges`] if a witness has answered, but the merge has failed.
+    /// With [`Otherwise::Send`], [`HostError::MissingChanges`] if peers are connected, but the merge has failed.
     pub async fn catch_up(self, otherwise: Otherwise) -> Result<bool, HostError> {
         match self.matters()? {
             true => self.fetch(otherwise).await,
@@ -187,7 +187,7 @@ impl OwnFeed<'_> {
         while self.is_merging()? {
             if Instant::now() >= deadline {
                 return match self.plan(&home.store().read()?)?.needs_witness {
-                    true if is_worth_waiting && has_witness => Err(HostError::MissingChanges),
+                    true if is_worth_waiting => Err(HostError::MissingChanges),
                     needs_witness => Ok(!needs_witness),
                 };
             }
