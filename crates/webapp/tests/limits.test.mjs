@@ -110,3 +110,20 @@ test("a community's files beyond 150 MB are evicted, so new posts keep arriving"
   t.diagnostic(`${usage} bytes`);
   assert.ok(usage < 260e6);
 });
+
+test("a phone that cannot hand over its files takes no more than 200 MB of a community", async (t) => {
+  const { ada, mirror } = await club(t);
+  const { id } = await ada.run("community", "create", "Choir");
+  const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).link, "Bea");
+  await bea.sent();
+  await mirror.stop();
+  for (let number = 1; number <= 10; number++) {
+    await bea.go(`/communities/${id}`);
+    await bea.app.locator("#text").fill(`Song ${number}.`);
+    await bea.app.locator("[data-choose]").setInputFiles(recording(24));
+    await bea.app.locator("[data-files] [name=alt]").fill("Noise");
+    await bea.app.locator("#composer .send > .button").click();
+    if (number < 10) await bea.app.locator(".post", { hasText: `Song ${number}.` }).waitFor();
+  }
+  await bea.sees("no space left for this community");
+});

@@ -24,7 +24,7 @@ await go("/");
 await inspect(user, "mirror-timeline");
 
 await mirror.goto(job.mirror);
-await mirror.locator("summary").first().click();
+await mirror.locator("summary", { hasText: "Settings" }).first().click();
 await inspect(mirror, "mirror-users");
 await mirror.getByRole("button", { name: "Remove" }).click();
 await mirror.getByText("0 / 250").waitFor();

@@ -195,7 +195,8 @@ impl Writer<'_> {
     /// Evicts a community's files, in the order in which they were stored, until its size is within `limit`.
     pub fn evict_community_files(&self, own: Account, id: GroupId, limit: u64) -> Result<()> {
         let private = self.private();
-        let oldest = "SELECT cid, bytes FROM community_file WHERE community = ? AND bytes IS NOT NULL
+        let oldest =
+            "SELECT cid, bytes FROM community_file WHERE community = ? AND bytes IS NOT NULL
                       ORDER BY rowid LIMIT 1";
         while let Some(of) = private.community(id)?.filter(|one| one.bytes > limit)
             && let Some((cid, size)) =
