@@ -93,6 +93,28 @@ fn check_normalized(name: &Name) -> Result<(), ChainError> {
     if text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'.') {
         return Ok(());
     }
+    check_with_tables(text)
+}
+
+/// Without the tables, only hyphens can be judged as well: ENSIP-15 forbids them in a label's third and fourth place.
+#[cfg(target_os = "wasi")]
+fn check_with_tables(text: &str) -> Result<(), ChainError> {
+    let is_plain = |label: &str| {
+        label
+            .bytes()
+            .all(|b| b.is_ascii_alphanumeric() || b == b'-')
+            && label.get(2..4) != Some("--")
+    };
+    match text.split('.').all(is_plain) {
+        true => Ok(()),
+        false => Err(ChainError::Other(
+            "a phone can check only ENS names of Latin letters, digits and hyphens".to_owned(),
+        )),
+    }
+}
+
+#[cfg(not(target_os = "wasi"))]
+fn check_with_tables(text: &str) -> Result<(), ChainError> {
     match ens_normalize_rs::normalize(text) {
         Ok(normalized) if normalized == text => Ok(()),
         _ => Err(ChainError::Other(

@@ -1,10 +1,10 @@
-//! DNS over HTTPS (RFC 8484), for Tor-only homes. Tor carries no UDP, and an exit could forge the
-//! answer to a plain query, which may decide who is paid.
+//! DNS over HTTPS (RFC 8484), for the browser app and Tor-only homes. Neither has UDP, and a Tor exit could
+//! forge the answer to a plain query, which may decide who is paid.
 
 use std::{fmt, sync::Arc};
 
 use data_encoding::BASE64URL_NOPAD;
-use hickory_resolver::proto::{
+use hickory_proto::{
     op::{Message, MessageType, Query, ResponseCode},
     rr::{Name, RecordType},
 };

@@ -1,5 +1,6 @@
 // Pays a prepared payment with a browser wallet. The node is told before the wallet is asked, and the
 // transaction hash stays in localStorage until the node has it, so that a crash loses no payment.
+import { root } from "./app.js";
 import { connect, discover, explain, isDeclined } from "./reader/ethereum.js";
 
 /** @typedef {import("./reader/ethereum.js").Provider} Provider */
@@ -7,7 +8,7 @@ import { connect, discover, explain, isDeclined } from "./reader/ethereum.js";
 /** @param {string} selector */
 const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const id = find("[data-payment]").dataset.payment;
-const page = `/payments/${id}`;
+const page = `${root}/payments/${id}`;
 const storageKey = `payment:${id}`;
 const card = find("[data-wallet]");
 
@@ -71,6 +72,7 @@ if (card) {
     });
     find("[data-none]").hidden = true;
     find("[data-buttons]").append(button);
+    card.hidden = false;
   });
 }
 

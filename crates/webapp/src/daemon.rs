@@ -16,6 +16,7 @@ use ourspace_node::{
     sync::{
         connectivity::Connectivity,
         network::{EventBus, Input, Playing},
+        services::Services,
     },
 };
 use ourspace_protocol::{
@@ -30,7 +31,7 @@ use ourspace_services::{
     delivery::Delivery,
     error::{Describe as _, Result},
     feed_access::FeedAccess,
-    host_calls::{self, PEER_PATH},
+    host_calls::{self, FETCH_BYTES, PEER_PATH},
     invite_link::network_summary,
     status::NetworkView,
 };
@@ -38,7 +39,7 @@ use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{ffi::Operation, worker};
+use crate::{fetch, ffi::Operation, worker};
 
 /// The shortest and the longest time between two copies of the network's state.
 const MIN_INTERVAL: Duration = Duration::from_millis(250);
@@ -92,6 +93,7 @@ pub(crate) struct BrowserDaemon {
     pub(crate) delivery: Delivery,
     pub(crate) feeds: FeedAccess,
     pub(crate) messenger: Messenger,
+    pub(crate) services: Services,
     pub(crate) state: NetworkState,
 }
 
@@ -232,8 +234,16 @@ impl Daemon for BrowserDaemon {
         } = Delivery::clone(&self.delivery);
         let request = tokio::spawn(async move {
             let fetch = async |url: String| {
-                let bytes = worker::call(Operation::Fetch, 0, url.as_bytes()).await;
-                bytes.map_err(|_| HostError::Unreachable)
+                let request = fetch::Request {
+                    url: &url,
+                    accept: "*/*",
+                    body: None,
+                    limit: FETCH_BYTES as u64,
+                };
+                match request.send().await {
+                    Ok((head, bytes)) if head.status == 200 => Ok(bytes),
+                    _ => Err(HostError::Unreachable),
+                }
             };
             match call {
                 HostCall::PeerAt(origin) => {
@@ -259,6 +269,10 @@ impl Daemon for BrowserDaemon {
                         .unwrap_or_else(|error| HostError::Other(error.describe()))
                 })
         })
+    }
+
+    fn services(&self) -> Option<&Services> {
+        Some(&self.services)
     }
 
     fn messenger(&self) -> Option<&Messenger> {

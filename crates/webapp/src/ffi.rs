@@ -20,7 +20,7 @@ pub(crate) enum Operation {
     Finish,
     /// Releases a handle, and aborts an unfinished response.
     Close,
-    /// Returns the first bytes at a URL.
+    /// Makes an HTTP request, and returns a line of JSON and the body.
     Fetch,
     /// Returns when the phone has woken, or is online again.
     AwaitResume,

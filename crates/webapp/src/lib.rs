@@ -7,6 +7,7 @@
 //! The `static` folder has the JavaScript around it. See `docs/guide/phone.md`.
 
 mod daemon;
+mod fetch;
 mod ffi;
 mod http;
 mod runtime;

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use ourspace_dns::{DOH_SERVERS, Doh};
 use ourspace_node::{
     Home,
     api::Node,
@@ -11,6 +12,7 @@ use ourspace_node::{
     sync::{
         mirror::{PeerBlocks, Served},
         network::{Adapters, Player, Transfers},
+        services::Services,
     },
 };
 use ourspace_p2p::{Config, Task};
@@ -23,10 +25,12 @@ use ourspace_services::{
     supervisor::{Service, Stage, Supervisor},
 };
 use ourspace_store::NetworkStore;
+use tokio::runtime::Handle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::{
     daemon::{BrowserDaemon, NetworkState},
+    fetch::BrowserHttp,
     socket::BrowserNet,
 };
 
@@ -61,6 +65,8 @@ impl Running {
                 check("friends", &node, BackgroundCheck::Friends),
                 check("hosts", &node, BackgroundCheck::Hosts),
                 check("drafts", &node, BackgroundCheck::Drafts),
+                check("payments", &node, BackgroundCheck::Payments),
+                check("names", &node, BackgroundCheck::Names),
             ]);
         }
         let mut supervisor = Supervisor::default();
@@ -122,9 +128,27 @@ fn assemble(
             previews: Arc::new(Previews::new(Arc::clone(home), sources, Arc::new(now))),
         },
         messenger: Messenger::new().0,
+        services: services(),
         state,
     };
     Ok((Arc::new(daemon), loops, resolver))
+}
+
+/// The adapters for payments and names.
+fn services() -> Services {
+    let web = Arc::new(BrowserHttp);
+    Services {
+        ethereum: Arc::new(ourspace_chain::Client::new(web.clone())),
+        dns: Arc::new(Doh {
+            web: web.clone(),
+            servers: DOH_SERVERS.map(str::to_owned).into(),
+        }),
+        web,
+        local: false,
+        tor_only: false,
+        runtime: Handle::current(),
+        stop: CancellationToken::new(),
+    }
 }
 
 async fn messages(node: Arc<Node>, stop: CancellationToken) -> Result<()> {

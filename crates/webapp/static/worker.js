@@ -1,12 +1,11 @@
 // The dedicated worker, which alone may use storage synchronously. It runs the node.
 import { Exchange, Queue, Socket } from "./channels.js";
 import { Disk } from "./disk.js";
+import { request } from "./fetch.js";
 import { decoder } from "./memory.js";
 import { runNode } from "./node.js";
 import { Storage } from "./storage.js";
 
-const FETCH_TIMEOUT_MS = 15_000;
-const FETCH_BYTES = 8192;
 const QUOTA_INTERVAL_MS = 60_000;
 /** For browsers that do not report theirs. */
 const DEFAULT_QUOTA = 1e9;
@@ -50,16 +49,7 @@ const operations = {
     channels.get(handle)?.close();
     channels.delete(handle);
   },
-  async fetch(_handle, url) {
-    const response = await fetch(decoder.decode(url), { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), referrerPolicy: "no-referrer" });
-    if (!response.ok) throw new Error(`status ${response.status}`);
-    const reader = response.body?.getReader();
-    /** @type {number[]} */
-    const bytes = [];
-    for (let part; bytes.length < FETCH_BYTES && (part = (await reader?.read())?.value);) bytes.push(...part.subarray(0, FETCH_BYTES));
-    reader?.cancel();
-    return Uint8Array.from(bytes.slice(0, FETCH_BYTES));
-  },
+  fetch: (_handle, json) => request(json),
   awaitResume: () => new Promise((resolve) => addEventListener("resume", () => resolve(undefined), { once: true })),
   fail: (_handle, cause) => postMessage({ problem: "failed", cause: decoder.decode(cause) }),
 };

@@ -28,6 +28,8 @@ openssl(
   "-subj /CN=localhost -CA authority.pem -CAkey authority.key -keyout key.pem -out cert.pem -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost,DNS:app.localhost",
 );
 
+export const TLS = { key: readFileSync(join(scratch, "key.pem")), cert: readFileSync(join(scratch, "cert.pem")) };
+
 export async function until(what, check, timeoutMs = 90_000) {
   for (const deadline = Date.now() + timeoutMs; Date.now() < deadline; await sleep(250)) {
     const result = await check();
@@ -51,7 +53,10 @@ export class Computer {
     },
   };
 
-  constructor(t) {
+  // On a host of the lab, which has no route out, it uses that host's network instead of loopback.
+  constructor(t, host) {
+    this.host = host;
+    if (host) delete this.options.env.OURSPACE_LOCAL;
     t.after(() => this.stop());
   }
   run(...words) {
@@ -62,7 +67,8 @@ export class Computer {
   }
 
   async pipe(input, ...words) {
-    const done = promisify(execFile)(PROGRAM, [...words, "--json"], { ...this.options, timeout: 120_000, maxBuffer: 1 << 28 });
+    const [program, ...line] = [...(this.host?.prefix ?? []), PROGRAM, ...words, "--json"];
+    const done = promisify(execFile)(program, line, { ...this.options, timeout: 120_000, maxBuffer: 1 << 28 });
     done.child.stdin.end(input || undefined);
     return JSON.parse((await done).stdout);
   }
@@ -77,8 +83,8 @@ export class Computer {
   }
 
   async start(niceness = 0) {
-    const line = "run --json --local --no-browser --no-tox --port 0 --feed-port 0".split(" ");
-    this.process = spawn("nice", [`-n${niceness}`, PROGRAM, ...line, ...this.flags], {
+    const line = `run --json ${this.host ? "--no-well-known-hosts" : "--local"} --no-browser --no-tox --port 0 --feed-port 0`.split(" ");
+    this.process = spawn("nice", [`-n${niceness}`, ...(this.host?.prefix ?? []), PROGRAM, ...line, ...this.flags], {
       ...this.options,
       stdio: ["ignore", "pipe", "inherit"],
     });
@@ -99,15 +105,15 @@ export class Computer {
 }
 
 // A mirror with its first user, Ada. Without a URL, it serves the app itself.
-export async function club(t, url) {
-  const mirror = new Computer(t);
+export async function club(t, url, hosts = []) {
+  const mirror = new Computer(t, hosts[0]);
   const app = url ? ["--app-url", url] : ["--app-domain", "app.localhost", "--app-dir", BUNDLE];
   mirror.flags = [...app, ..."--domain localhost --tls-cert cert.pem --tls-key key.pem --https-port 0".split(" ")];
   await mirror.run("init", "--mirror-only");
   await mirror.start();
   mirror.url = new URL((await mirror.run("host")).mirror.https.origin);
   mirror.flags.splice(-1, 1, mirror.url.port);
-  const ada = new Computer(t);
+  const ada = new Computer(t, hosts[1]);
   ada.account = (await ada.run("init", "--yes")).account;
   await ada.run("profile", "--name", "Ada <b>");
   await ada.start();
@@ -118,8 +124,7 @@ export async function club(t, url) {
 // Serves `host.bundle` in a subfolder, and lists the other paths that are asked for.
 export async function staticHost(t, { isPlain = false } = {}) {
   const host = { bundle: BUNDLE, strays: [], isDown: false, bytesPerMs: Infinity, sentBytes: 0 };
-  const [key, cert] = ["key.pem", "cert.pem"].map((name) => readFileSync(join(scratch, name)));
-  const server = (isPlain ? http : https).createServer({ key, cert }, async (request, response) => {
+  const server = (isPlain ? http : https).createServer(TLS, async (request, response) => {
     if (host.isDown) return request.socket.destroy();
     const path = join(host.bundle, request.url.split("?")[0].replace("/a/folder/", "") || "index.html");
     if (request.url.startsWith("/a/folder/") && existsSync(path)) {

@@ -34,7 +34,9 @@ export class Phone {
   profile = folder();
   errors = [];
 
-  constructor(t, options = {}) {
+  // `names` has rules for Chromium's resolver, which knows no other name.
+  constructor(t, { names = "MAP *localhost 127.0.0.1", flags = [], ...options } = {}) {
+    this.flags = [...flags, `--host-resolver-rules=${names}, MAP * ~NOTFOUND`];
     this.t = t;
     this.options = options;
     t.after(async () => {
@@ -64,7 +66,7 @@ export class Phone {
         "--ignore-certificate-errors",
         "--use-fake-device-for-media-stream",
         "--use-fake-ui-for-media-stream",
-        "--host-resolver-rules=MAP *localhost 127.0.0.1, MAP * ~NOTFOUND",
+        ...this.flags,
       ],
       viewport: { width: 390, height: 844 },
       isMobile: true,
@@ -147,6 +149,11 @@ export class Phone {
       assert.ok((await this.page.frames().at(-1).evaluate("document.documentElement.scrollWidth")) <= width, name);
       await this.isAccessible();
     }
+  }
+
+  // Only saves a screenshot.
+  async shoot(name) {
+    if (process.env.OURSPACE_SHOTS) await this.page.screenshot({ path: join(process.env.OURSPACE_SHOTS, `${name}.png`) });
   }
 
   async download(control) {

@@ -72,6 +72,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-p2p",
             "ourspace-services",
             "ourspace-web",
+            "ourspace-chain",
+            "ourspace-dns",
         ],
     ),
     ("ourspace-testkit", &["ourspace-protocol", "ourspace-e2ee"]),

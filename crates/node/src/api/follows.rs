@@ -1,5 +1,6 @@
 //! Following and unfollowing accounts and web feeds, and the storage that their mirrors use.
 
+use ourspace_platform::{IN_BROWSER, task::block_on};
 use ourspace_protocol::{
     account::Account,
     feed::{clean, model::Followee},
@@ -193,9 +194,15 @@ impl Node {
         if bound.is_none() && webfeeds::options_of(self.home(), &url)?.is_some() && !name.is_ens() {
             return self.follow(&FollowTarget::WebFeed(url), &options);
         }
-        let online = self.online().map_err(LookupError::from);
-        let found = online.and_then(|online| check::resolve(online, name, Lookup::default()));
-        let may_be_website = !name.is_ens() && peers.is_empty() && options.locations.is_empty();
+        let found = match self.online() {
+            Ok(online) => block_on(check::resolve(online, name, Lookup::default())),
+            Err(_) if IN_BROWSER => self
+                .account_of(&Who::Name(name.clone()))
+                .map(|account| (account, Vec::new())),
+            Err(offline) => Err(offline.into()),
+        };
+        let may_be_website =
+            !IN_BROWSER && !name.is_ens() && peers.is_empty() && options.locations.is_empty();
         let account = match (bound, found) {
             (Some(account), _) => account,
             (None, Ok((account, sources))) => {

@@ -53,6 +53,7 @@ mod operator;
 mod options;
 mod own_feed;
 mod payment_notices;
+mod payment_steps;
 mod payments;
 mod people;
 pub(crate) mod phone_alerts;
@@ -89,7 +90,9 @@ pub use self::{
     hosted_sites::{HostedPage, HostedSites},
     hosts::Hosts,
     mirror_restore::{MirrorRestore, NodeRunner},
+    names::Names,
     operator::Operator,
+    payment_steps::Payments,
     phone_link::{PhoneLink, PhoneLinkView, join_by_link},
 };
 pub use crate::identity::vault::VaultState;

@@ -2,11 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ourspace_platform::{IN_BROWSER, task::block_on};
 use ourspace_protocol::{account::Account, feed::model::Profile, name::Name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{node::Node, snapshot::Snapshot, target::Who};
+use super::{
+    node::Node,
+    snapshot::Snapshot,
+    target::{FollowTarget, Who},
+};
 use crate::{
     home::HomeError,
     payments::{
@@ -76,7 +81,56 @@ impl From<HomeError> for ClaimError {
     }
 }
 
+/// The lookups of names, in the form that the browser app can run. They block their thread, although they are `async`.
+#[derive(Clone, Copy, Debug)]
+pub struct Names<'n>(&'n Node);
+
+impl Names<'_> {
+    /// See [`Node::check_name`].
+    pub async fn check(self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
+        let online = self.0.online_async().map_err(LookupError::from)?;
+        let via = match rpc {
+            Some(_) => Some(chains::select(online, None, rpc).await?),
+            None => None,
+        };
+        let how = Lookup {
+            quick: false,
+            via: via.as_ref(),
+        };
+        let checked = check::check(online, name, how).await?;
+        self.0.refresh_clients();
+        Ok(checked)
+    }
+
+    /// In the browser app, looks up and stores the name that a text is, because the blocking methods of [`Node`]
+    /// know only stored names there. A name that is bound to a follow needs no lookup.
+    pub async fn prefetch(self, text: &str) -> Result<(), LookupError> {
+        let name = match text.parse() {
+            Ok(FollowTarget::Name(name, _) | FollowTarget::Handle(name)) if IN_BROWSER => name,
+            _ => return Ok(()),
+        };
+        if cache::followed(&self.0.home().store().read()?, &name)?.is_some() {
+            return Ok(());
+        }
+        let found = check::resolve(self.0.online_async()?, &name, Lookup::default());
+        found.await.map(drop)
+    }
+
+    /// The host of the endpoint that resolves ENS names.
+    pub fn ens_host(self) -> Result<Option<String>, LookupError> {
+        let all = chains::all(&self.0.home().store().read()?)?;
+        Ok(chains::with_ens(&all).map(|chain| chain.view().rpc_host))
+    }
+}
+
 impl Node {
+    /// The lookups of names.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn names(&self) -> Names<'_> {
+        Names(self)
+    }
+
     /// The account that an address or a name means, for anything but a payment. A name that is
     /// bound to a follow, or that was checked today, needs no lookup.
     ///
@@ -96,8 +150,12 @@ impl Node {
             return Ok(account);
         }
         drop(reader);
-        match (check::resolve_quickly(self.online()?, name), stored) {
-            (Err(LookupError::Unreachable(..)), Some(account)) => Ok(account),
+        let online = self.online().map_err(LookupError::from);
+        let found = online.and_then(|online| block_on(check::resolve_quickly(online, name)));
+        match (found, stored) {
+            (Err(LookupError::Unreachable(..) | LookupError::Offline(_)), Some(account)) => {
+                Ok(account)
+            }
             (found, _) => found,
         }
     }
@@ -123,17 +181,7 @@ impl Node {
     /// # Errors
     /// [`ClaimError`]. A name that leads nowhere is not an error: the steps say why.
     pub fn check_name(&self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
-        let online = self.online().map_err(LookupError::from)?;
-        let via = rpc
-            .map(|rpc| chains::select(online, None, Some(rpc)))
-            .transpose()?;
-        let how = Lookup {
-            quick: false,
-            via: via.as_ref(),
-        };
-        let checked = check::check(online, name, how)?;
-        self.refresh_clients();
-        Ok(checked)
+        block_on(self.names().check(name, rpc))
     }
 
     /// Puts a name first in the user's profile, or removes it.
@@ -188,7 +236,7 @@ impl Node {
     /// The accounts that a text mentions by name. The names are looked up in parallel.
     pub(super) fn mentioned_by_name(&self, text: &str) -> Vec<Account> {
         let names = mentioned_names(text).into_iter().take(MAX_MENTIONS);
-        if ourspace_platform::IN_BROWSER {
+        if IN_BROWSER {
             return names
                 .filter_map(|name| self.account_of(&Who::Name(name)).ok())
                 .collect();

@@ -125,11 +125,17 @@ impl Node {
         result
     }
 
+    /// The network, for code that blocks on it. The browser app cannot.
     pub(crate) fn online(&self) -> Result<Online<'_>, Offline> {
         // Known at compile time, so that the browser app links none of the callers' network code.
         if ourspace_platform::IN_BROWSER {
             return Err(Offline);
         }
+        self.online_async()
+    }
+
+    /// The network, for code that only awaits it.
+    pub(crate) fn online_async(&self) -> Result<Online<'_>, Offline> {
         Ok(Online {
             home: &self.home,
             services: self.daemon.services().ok_or(Offline)?,

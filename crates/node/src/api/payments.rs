@@ -3,65 +3,37 @@
 //! All of this works on a data directory that is open for reading only: the write lock is taken for
 //! each change, and never held while waiting for a chain.
 
-use ourspace_wallet::SecretKey;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
-    backoff::Backoff,
     payment::{PaymentRequest, Transfer, TxHash, Units},
 };
+use ourspace_wallet::SecretKey;
 
-use super::{
-    daemon::Wake,
-    node::Node,
-    public::PublicFiles,
-    settings::DEMO_ACCOUNTS,
-    snapshot::Snapshot,
-    target::{Who, payment_link},
-};
+use super::{node::Node, public::PublicFiles, snapshot::Snapshot, target::payment_link};
 use crate::{
     payments::{
-        Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Status, Wallet,
-        balances,
+        Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Wallet,
         chains::{self, Chain, ChainEdit, ChainsError},
-        external, ledger,
-        quote::{self, Payee},
+        external, ledger, quote,
         replace::{self, Replacement},
-        send, tips, track, view,
+        send, view,
     },
     reading::read::ReadError,
 };
-
-/// The first and the longest pause between two checks of a pending payment.
-const POLL: Backoff = Backoff::from_millis(2, 2_000);
 
 impl Node {
     /// Resolves the recipient and estimates the fee. Nothing is stored or signed.
     ///
     /// If the same payment was sent before and the user has not seen its outcome, that one is
-    /// returned instead; its status is then not [`Status::Prepared`].
+    /// returned instead; its status is then not [`Prepared`](crate::payments::Status::Prepared).
     ///
     /// # Errors
     /// [`PayError`].
     pub fn quote_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
-        let payee = match payment_link(&request.to).map_err(PayError::Recipient)? {
-            Some(link) => Payee::Request(link),
-            None => match request.to.parse::<Who>() {
-                Ok(Who::Account(account)) => Payee::Account(account),
-                Ok(Who::Name(name)) => Payee::Name(name),
-                Err(error) => return Err(PayError::Recipient(error.to_string())),
-            },
-        };
-        let demo = DEMO_ACCOUNTS.get(self.home())?;
-        if payee
-            .account()
-            .is_some_and(|account| demo.contains(&account))
-        {
-            let why = "that is a demo account: money sent to it is lost";
-            return Err(PayError::Recipient(why.to_owned()));
-        }
-        quote::prepare(self.online()?, &payee, request)
+        block_on(self.payments().quote(request))
     }
 
     /// Like [`quote_payment`](Self::quote_payment), and stores it for a later confirmation.
@@ -69,11 +41,7 @@ impl Node {
     /// # Errors
     /// [`PayError`].
     pub fn prepare_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
-        let payment = self.quote_payment(request)?;
-        if payment.progress.status == Status::Prepared {
-            ledger::add(self.home(), &payment, self.now())?;
-        }
-        Ok(payment)
+        block_on(self.payments().prepare(request))
     }
 
     /// A stored payment with a current fee, or with its current state on chain as far as the
@@ -82,11 +50,7 @@ impl Node {
     /// # Errors
     /// [`PayError`].
     pub fn payment(&self, id: &str) -> Result<Payment, PayError> {
-        let payment = self.stored_payment(id)?;
-        match payment.progress.status {
-            Status::Prepared => quote::requote(self.online()?, payment),
-            _ => Ok(self.await_payment(payment, Duration::ZERO)),
-        }
+        block_on(self.payments().current(id))
     }
 
     /// A payment as it is stored.
@@ -107,7 +71,7 @@ impl Node {
         payment: &Payment,
         approval: Approval<'_>,
     ) -> Result<Payment, PayError> {
-        send::send(self.online()?, payment, approval)
+        block_on(send::send(self.online()?, payment, approval))
     }
 
     /// The highest fee for canceling or speeding up a pending payment that was signed here.
@@ -115,7 +79,7 @@ impl Node {
     /// # Errors
     /// [`PayError`].
     pub fn quote_replacement(&self, id: &str, kind: Replacement) -> Result<Units, PayError> {
-        replace::fee_limit(self.online()?, id, kind)
+        block_on(replace::fee_limit(self.online()?, id, kind))
     }
 
     /// Signs a transaction that takes the place of a pending payment's, for a fee of at most
@@ -129,44 +93,14 @@ impl Node {
         (kind, limit): (Replacement, Units),
         key: &SecretKey,
     ) -> Result<Payment, PayError> {
-        replace::replace(self.online()?, id, kind, limit, key)
+        block_on(replace::replace(self.online()?, id, kind, limit, key))
     }
 
     /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
     /// it stays pending.
     #[must_use]
-    pub fn await_payment(&self, mut payment: Payment, timeout: Duration) -> Payment {
-        let start = Instant::now();
-        let mut pause = POLL.first;
-        loop {
-            match self.refresh_payment(payment.clone(), pause == POLL.max) {
-                Ok(current) => payment = current,
-                Err(error) => tracing::debug!(%error, "could not check a payment"),
-            }
-            let slept = || self.online().and_then(|online| online.sleep(pause));
-            if payment.progress.status != Status::Pending
-                || start.elapsed() >= timeout
-                || slept().is_err()
-            {
-                return payment;
-            }
-            pause = POLL.after(pause);
-        }
-    }
-
-    pub(crate) fn refresh_payment(
-        &self,
-        payment: Payment,
-        resend: bool,
-    ) -> Result<Payment, PayError> {
-        let online = self.online()?;
-        let tip = payment.tip.clone();
-        let chain = track::current_chain(online, &payment)?;
-        let payment = track::refresh(online, &chain, payment, resend)?;
-        if payment.tip != tip {
-            self.daemon().wake(Wake::Changed);
-        }
-        Ok(payment)
+    pub fn await_payment(&self, payment: Payment, timeout: Duration) -> Payment {
+        block_on(self.payments().await_outcome(payment, timeout))
     }
 
     /// Notes that the user has seen a payment's outcome, so that the same one can be made again.
@@ -197,7 +131,7 @@ impl Node {
         (hash, from_wallet): (TxHash, bool),
         proof: Option<&str>,
     ) -> Result<Payment, PayError> {
-        external::attach(self.online()?, id, hash, from_wallet, proof)
+        block_on(self.payments().attach(id, hash, from_wallet, proof))
     }
 
     /// Deletes a payment that has no transaction, or notes that another wallet has canceled it.
@@ -219,7 +153,10 @@ impl Node {
     ) -> Result<RequestView, PayError> {
         Ok(RequestView {
             uri: PaymentRequest::new(chain_id, transfer).to_string(),
-            transaction: self.online()?.ethereum().wallet_request(chain_id, transfer),
+            transaction: self
+                .online_async()?
+                .ethereum()
+                .wallet_request(chain_id, transfer),
         })
     }
 
@@ -234,11 +171,7 @@ impl Node {
     /// # Errors
     /// [`PayError`]. A network that fails has its error in the result.
     pub fn wallet(&self, chain: Option<&str>, rpc: Option<&str>) -> Result<Wallet, PayError> {
-        Ok(Wallet {
-            account: self.account(),
-            receive_uri: self.receive_uri(),
-            chains: balances::on(self.online()?, &self.selected_chains(chain, rpc)?)?,
-        })
+        block_on(self.payments().wallet(chain, rpc))
     }
 
     /// Checks pending payments and unconfirmed tips now: on all networks, or through one endpoint.
@@ -247,39 +180,7 @@ impl Node {
     /// # Errors
     /// [`PayError`]. If a network fails, its payments stay as they are.
     pub fn sync_payments(&self, rpc: Option<&str>) -> Result<(), PayError> {
-        let online = self.online()?;
-        let chains = self.selected_chains(None, rpc)?;
-        tips::collect(self.home())?;
-        let reader = self.home().store().read()?;
-        let open = ledger::open(&reader)?;
-        let waiting = tips::unconfirmed(&reader, None)?;
-        drop(reader);
-        for chain in &chains {
-            tips::check(online, chain, &waiting)?;
-        }
-        if let (Some(_), Some(chain)) = (rpc, chains.first()) {
-            self.daemon().wake(Wake::Changed);
-            return track::refresh_chain(online, chain);
-        }
-        for payment in open {
-            if let Err(error) = self.refresh_payment(payment, true) {
-                tracing::debug!(%error, "could not check a payment");
-            }
-        }
-        self.refresh_clients();
-        Ok(())
-    }
-
-    fn selected_chains(
-        &self,
-        name: Option<&str>,
-        rpc: Option<&str>,
-    ) -> Result<Vec<Chain>, PayError> {
-        chains::mark_in_use(self.home())?;
-        Ok(match (name, rpc) {
-            (None, None) => chains::all(&self.home().store().read()?)?,
-            _ => vec![chains::select(self.online()?, name, rpc)?],
-        })
+        block_on(self.payments().sync(rpc))
     }
 
     /// Changes a network, or adds one.
@@ -287,10 +188,7 @@ impl Node {
     /// # Errors
     /// [`ChainsError`]; nothing is changed then.
     pub fn edit_chain(&self, name: &str, edit: &ChainEdit) -> Result<(), ChainsError> {
-        let online = self
-            .online()
-            .map_err(|offline| ChainsError::Rpc(offline.into()))?;
-        chains::edit(online, name, edit)
+        block_on(self.payments().edit_chain(name, edit))
     }
 
     /// Removes a network.

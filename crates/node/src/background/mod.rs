@@ -25,10 +25,7 @@ use ourspace_protocol::seams::BoxFuture;
 use tokio::{sync::broadcast::Receiver, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::{
-    api::Node,
-    sync::network::{EventBus, NodeEvent},
-};
+use crate::{api::Node, sync::network::NodeEvent};
 
 /// The minimum interval between syncs of friends that no event has caused.
 const FRIEND_INTERVAL: Duration = Duration::from_secs(2);
@@ -130,7 +127,9 @@ impl Node {
                     );
                 }
                 BackgroundCheck::Drafts => self.watch_drafts().await,
-                _ => self.desktop_check(check, events, &stop).await,
+                BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
+                BackgroundCheck::Names => self.watch_names(events.hear()).await,
+                _ => self.desktop_check(check, &stop).await,
             }
         };
         stop.run_until_cancelled(work).await;
@@ -140,15 +139,12 @@ impl Node {
     fn desktop_check<'a>(
         self: &'a Arc<Self>,
         check: BackgroundCheck,
-        events: &EventBus,
         stop: &'a CancellationToken,
     ) -> BoxFuture<'a, ()> {
         if IN_BROWSER {
             return Box::pin(async {});
         }
         match check {
-            BackgroundCheck::Payments => Box::pin(self.watch_payments(events.hear())),
-            BackgroundCheck::Names => Box::pin(self.watch_names(events.hear())),
             BackgroundCheck::Export => Box::pin(self.watch_export(stop)),
             BackgroundCheck::Backups => Box::pin(self.watch_backups()),
             BackgroundCheck::Alerts
@@ -165,6 +161,8 @@ impl Node {
             BackgroundCheck::Friends
             | BackgroundCheck::Account
             | BackgroundCheck::Hosts
+            | BackgroundCheck::Payments
+            | BackgroundCheck::Names
             | BackgroundCheck::Drafts => Box::pin(async {}),
         }
     }

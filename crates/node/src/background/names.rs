@@ -8,7 +8,7 @@ use tokio::{
     time::{Instant, sleep, timeout_at},
 };
 
-use super::DEBOUNCE;
+use super::{DEBOUNCE, run_offloaded};
 use crate::{
     api::Node,
     payments::names::{LookupError, check},
@@ -23,8 +23,7 @@ const LAG_PAUSE: Duration = Duration::from_secs(10);
 impl Node {
     pub(super) async fn watch_names(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
         loop {
-            self.run_job(|node| node.check_names(node.claimants()?))
-                .await;
+            run_offloaded(Arc::clone(self).check_names(None)).await;
             let deadline = Instant::now() + NAME_INTERVAL;
             let of_feed = |event| match event {
                 NodeEvent::Feed(account) => Some(account),
@@ -32,11 +31,7 @@ impl Node {
             };
             while Instant::now() < deadline {
                 let accounts = changed(&mut events, deadline, of_feed).await;
-                self.run_job(|node| match accounts {
-                    Some(accounts) => node.check_names(accounts),
-                    None => node.check_names(node.claimants()?),
-                })
-                .await;
+                run_offloaded(Arc::clone(self).check_names(accounts)).await;
             }
         }
     }
@@ -51,9 +46,13 @@ impl Node {
             .collect())
     }
 
-    fn check_names(&self, accounts: BTreeSet<Account>) -> Result<(), LookupError> {
-        for account in accounts {
-            if check::verify_claims(self.online()?, account)? {
+    /// Checks the claims of some accounts, or else of all.
+    async fn check_names(
+        self: Arc<Self>,
+        accounts: Option<BTreeSet<Account>>,
+    ) -> Result<(), LookupError> {
+        for account in accounts.map_or_else(|| self.claimants(), Ok)? {
+            if check::verify_claims(self.online_async()?, account).await? {
                 self.refresh_clients();
             }
         }

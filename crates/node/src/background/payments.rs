@@ -8,7 +8,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::DEBOUNCE;
+use super::{DEBOUNCE, run_offloaded};
 use crate::{
     api::Node,
     payments::{PayError, Status, chains, ledger, tips, track::PROPAGATION},
@@ -50,7 +50,7 @@ impl Node {
             if round.includes_old {
                 checked_old = Some(Instant::now());
             }
-            let delay = self.run_job(move |node| node.check_payments(round)).await;
+            let delay = run_offloaded(Arc::clone(self).check_payments(round)).await;
             watcher.wake_in(delay.unwrap_or_default());
             watcher.wake_in(
                 self.run_job(Self::send_payment_notices)
@@ -70,11 +70,11 @@ impl Node {
     }
 
     /// Returns the time until the next check is due.
-    fn check_payments(&self, round: PaymentRound) -> Result<Duration, PayError> {
+    async fn check_payments(self: Arc<Self>, round: PaymentRound) -> Result<Duration, PayError> {
         if round.has_notices {
             tips::collect(self.home())?;
         }
-        let online = self.online()?;
+        let online = self.online_async()?;
         let reader = self.home().store().read()?;
         if !chains::in_use(&reader)? {
             return Ok(Duration::MAX);
@@ -99,13 +99,13 @@ impl Node {
                 SLOW_INTERVAL
             });
             if is_recent || round.includes_old {
-                let refreshed =
-                    self.refresh_payment(payment, round.is_first || age > PROPAGATION / 4);
+                let resend = round.is_first || age > PROPAGATION / 4;
+                let refreshed = self.payments().refresh(payment, resend).await;
                 changed |= refreshed.is_ok_and(|payment| payment.progress.status != status);
             }
         }
         for chain in &chains {
-            changed |= tips::check(online, chain, &due)?;
+            changed |= tips::check(online, chain, &due).await?;
         }
         if changed {
             self.refresh_clients();

@@ -49,10 +49,13 @@ pub struct Balance {
 }
 
 /// Asks all these networks at once.
-pub(crate) fn on(online: Online<'_>, chains: &[Chain]) -> Result<Vec<ChainBalances>, PayError> {
+pub(crate) async fn on(
+    online: Online<'_>,
+    chains: &[Chain],
+) -> Result<Vec<ChainBalances>, PayError> {
     let own = online.home.account()?;
     let all = chains.iter().map(|chain| of_chain(online, chain, own));
-    Ok(online.wait(join_all(all))?)
+    Ok(online.run(join_all(all)).await?)
 }
 
 async fn of_chain(online: Online<'_>, chain: &Chain, own: Account) -> ChainBalances {

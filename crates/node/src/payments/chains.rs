@@ -242,6 +242,11 @@ pub fn public_rpc(chain_id: u64) -> Option<&'static str> {
     chain.map(|chain| chain.2)
 }
 
+/// The name and ID of each built-in chain. An account's key works on all of them.
+pub(crate) fn built_in_ids() -> impl Iterator<Item = (&'static str, u64)> {
+    BUILT_IN.iter().map(|chain| (chain.0, chain.1))
+}
+
 fn built_in() -> Vec<Chain> {
     let chains = BUILT_IN.iter().map(|(name, chain_id, url, _, usdc)| {
         let usdc = usdc.parse().ok().map(|address| Token {
@@ -313,7 +318,7 @@ pub(crate) fn find(mut chains: Vec<Chain>, name: Option<&str>) -> Result<Chain, 
 
 /// Like [`find`]. With `rpc` it is whatever chain that endpoint is on, which must then be the named
 /// one.
-pub(crate) fn select(
+pub(crate) async fn select(
     online: Online<'_>,
     name: Option<&str>,
     rpc: Option<&str>,
@@ -329,7 +334,7 @@ pub(crate) fn select(
         },
         None => None,
     };
-    let endpoint = probe(online, url, expected)?;
+    let endpoint = probe(online, url, expected).await?;
     Ok(
         match chains
             .into_iter()
@@ -342,9 +347,13 @@ pub(crate) fn select(
 }
 
 /// Asks an endpoint for its chain.
-fn probe(online: Online<'_>, url: &str, expected: Option<u64>) -> Result<Endpoint, ChainError> {
+async fn probe(
+    online: Online<'_>,
+    url: &str,
+    expected: Option<u64>,
+) -> Result<Endpoint, ChainError> {
     let url = url.trim().to_owned();
-    let found = online.call(online.ethereum().chain_id(&url))?;
+    let found = online.call(online.ethereum().chain_id(&url)).await?;
     match expected.filter(|expected| *expected != found) {
         Some(expected) => Err(ChainError::WrongChain {
             host: Endpoint::host(&url).to_owned(),
@@ -359,17 +368,21 @@ fn probe(online: Online<'_>, url: &str, expected: Option<u64>) -> Result<Endpoin
 }
 
 /// Changes or adds a network.
-pub(crate) fn edit(online: Online<'_>, name: &str, edit: &ChainEdit) -> Result<(), ChainsError> {
+pub(crate) async fn edit(
+    online: Online<'_>,
+    name: &str,
+    edit: &ChainEdit,
+) -> Result<(), ChainsError> {
     let mut chains = all(&online.home.store().read()?)?;
     let (at, mut chain) = match (position(&chains, name), &edit.rpc) {
         (Ok(at), rpc) => {
             let mut chain = chains.remove(at);
             if let Some(url) = rpc.as_ref().filter(|url| **url != chain.endpoint.url) {
-                chain.endpoint = probe(online, url, Some(chain.id()))?;
+                chain.endpoint = probe(online, url, Some(chain.id())).await?;
             }
             (at, chain)
         }
-        (Err(_), Some(url)) => (chains.len(), new_chain(online, &chains, name, url)?),
+        (Err(_), Some(url)) => (chains.len(), new_chain(online, &chains, name, url).await?),
         (Err(error), None) => return Err(error),
     };
     if let Some(currency) = &edit.currency {
@@ -383,7 +396,7 @@ pub(crate) fn edit(online: Online<'_>, name: &str, edit: &ChainEdit) -> Result<(
         chain.tokens.retain(|token| token.address != address);
     }
     if let Some(address) = edit.add_token {
-        add_token(online, &mut chain, address)?;
+        add_token(online, &mut chain, address).await?;
     }
     chain.ens_registry = edit.ens_registry.unwrap_or(chain.ens_registry);
     chains.insert(if edit.default { 0 } else { at }, chain);
@@ -393,14 +406,14 @@ pub(crate) fn edit(online: Online<'_>, name: &str, edit: &ChainEdit) -> Result<(
         .write(|writer| Ok(writer.put_setting(CHAINS, &chains)?))
 }
 
-fn new_chain(
+async fn new_chain(
     online: Online<'_>,
     others: &[Chain],
     name: &str,
     url: &str,
 ) -> Result<Chain, ChainsError> {
     let name = label("blockchain name", name)?;
-    let chain = Chain::unlisted(probe(online, url, None)?);
+    let chain = Chain::unlisted(probe(online, url, None).await?);
     if let Some(other) = others.iter().find(|other| other.id() == chain.id()) {
         let other = &other.name;
         return Err(invalid(format!(
@@ -415,8 +428,14 @@ fn new_chain(
     Ok(Chain { name, ..chain })
 }
 
-fn add_token(online: Online<'_>, chain: &mut Chain, address: Account) -> Result<(), ChainsError> {
-    let token = online.call(online.ethereum().token(&chain.endpoint, address))?;
+async fn add_token(
+    online: Online<'_>,
+    chain: &mut Chain,
+    address: Account,
+) -> Result<(), ChainsError> {
+    let token = online
+        .call(online.ethereum().token(&chain.endpoint, address))
+        .await?;
     let token = token.ok_or_else(|| chain.unknown_token(&address.to_string()))?;
     chain.tokens.retain(|other| other.address != address);
     let symbol = &token.symbol;

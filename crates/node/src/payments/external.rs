@@ -35,7 +35,7 @@ pub(crate) fn set_awaiting(
 ///
 /// A hash `from_wallet` answers our own request, so it is stored without asking the chain. Any
 /// other must have exactly this transfer, which is checked now or once it is mined.
-pub(crate) fn attach(
+pub(crate) async fn attach(
     online: Online<'_>,
     id: &str,
     hash: TxHash,
@@ -55,7 +55,7 @@ pub(crate) fn attach(
     }
     let answers_request = from_wallet && payment.progress.status == Status::AwaitingWallet;
     let elsewhere = match !answers_request && payment.progress.tx_hash != Some(hash) {
-        true => check_entered(online, &payment, hash)?,
+        true => check_entered(online, &payment, hash).await?,
         false => None,
     };
     ledger::update(online.home, id, online.now, |payment| {
@@ -86,25 +86,28 @@ pub(crate) fn attach(
 
 /// A transaction that we signed is given up only for one that is known to have paid. Returns the
 /// network and the asset if the wallet has used another network.
-fn check_entered(
+async fn check_entered(
     online: Online<'_>,
     payment: &Payment,
     hash: TxHash,
 ) -> Result<Option<(Chain, Asset)>, PayError> {
     let chain = track::current_chain(online, payment)?;
-    match online.call(online.ethereum().transaction(&chain.endpoint, hash))? {
+    match online
+        .call(online.ethereum().transaction(&chain.endpoint, hash))
+        .await?
+    {
         TxState::Mined(mined) => {
             let is_exact = mined
                 .transfers
                 .iter()
                 .any(|(_, found)| *found == payment.transfer());
-            match is_exact || track::may_have_paid(online, &chain, payment, hash, &mined)? {
+            match is_exact || track::may_have_paid(online, &chain, payment, hash, &mined).await? {
                 true => Ok(None),
                 false => Err(PayError::Mismatch),
             }
         }
         _ if payment.progress.signed.is_some() => Err(PayError::NotMined),
-        TxState::Unknown => networks::paid_elsewhere(online, payment, hash),
+        TxState::Unknown => networks::paid_elsewhere(online, payment, hash).await,
         TxState::Pending => Ok(None),
     }
 }

@@ -22,6 +22,17 @@ use crate::payments::{
 /// A day. For so long an unseen outcome stops the same payment, a prepared payment is kept, and a
 /// missing transaction is waited for.
 pub(super) const DAY: Millis = 24 * 3_600_000;
+/// Stands in for the estimate of an endpoint that has not answered. Its balances afford no payment.
+pub(super) const NO_ESTIMATE: Estimate = Estimate {
+    fee: Fee {
+        gas: 0,
+        max_price: Units(0),
+        priority: None,
+        data: Units(0),
+    },
+    native_balance: Units(0),
+    balance: Units(0),
+};
 
 /// A payment as the user typed it.
 #[derive(Clone, Default)]
@@ -256,6 +267,13 @@ impl From<Token> for Asset {
 }
 
 impl Payment {
+    /// Whether the endpoint has answered when the payment was quoted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_estimate(&self) -> bool {
+        self.quote.estimate != NO_ESTIMATE
+    }
+
     /// What it moves.
     #[must_use]
     pub fn transfer(&self) -> Transfer {

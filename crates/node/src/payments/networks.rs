@@ -25,19 +25,19 @@ use crate::{
 };
 
 /// The address that a name has on a network, with a warning if ENS has none for that network.
-pub(super) fn resolve(
+pub(super) async fn resolve(
     online: Online<'_>,
     name: &Name,
     chain: &Chain,
     own_endpoint: bool,
 ) -> Result<(Account, Option<Warning>), PayError> {
     let via = own_endpoint.then_some(chain);
-    let found = match check::resolve(online, name, Lookup { quick: false, via }) {
+    let found = match check::resolve(online, name, Lookup { quick: false, via }).await {
         Ok((account, sources)) if !sources.contains(&Source::Ens) => return Ok((account, None)),
         Ok((account, _)) => Ok(account),
         // ENS also holds DNS names.
         Err(error @ LookupError::NotFound(_)) if !name.is_ens() => {
-            sources::ens(online, name, via)?.account.ok_or(error)
+            sources::ens(online, name, via).await?.account.ok_or(error)
         }
         Err(error @ LookupError::NotFound(_)) => Err(error),
         Err(error) => return Err(error.into()),
@@ -59,7 +59,7 @@ pub(super) fn resolve(
         online
             .ethereum()
             .resolve_ens_for(&ens.endpoint, ens.ens_registry, (name, chain.id()));
-    match (online.call(call), found) {
+    match (online.call(call).await, found) {
         (Ok(Some(account)), _) => Ok((account, None)),
         (_, Err(error)) => Err(error.into()),
         (Err(error), _) => Err(error.into()),
@@ -72,7 +72,7 @@ pub(super) fn resolve(
 
 /// Whether an address is a contract on Ethereum but not on this network. False if Ethereum's
 /// endpoint does not answer. It is not asked about an account with a stored feed, which has a key.
-pub(super) fn is_contract_elsewhere(
+pub(super) async fn is_contract_elsewhere(
     online: Online<'_>,
     chain: &Chain,
     address: Account,
@@ -86,21 +86,23 @@ pub(super) fn is_contract_elsewhere(
     let Some(ethereum) = ethereum.filter(|_| chain.id() != ETHEREUM && !has_key) else {
         return Ok(false);
     };
-    let is_contract =
-        |on: &Chain| online.call(online.ethereum().is_contract(&on.endpoint, address));
-    Ok(is_contract(&ethereum).unwrap_or(false) && !is_contract(chain)?)
+    let there = online.ethereum().is_contract(&ethereum.endpoint, address);
+    let here = online.ethereum().is_contract(&chain.endpoint, address);
+    Ok(online.call(there).await.unwrap_or(false) && !online.call(here).await?)
 }
 
 /// The other network on which a transaction has paid the recipient the same amount, and the asset
 /// there. Endpoints that do not answer are skipped.
-pub(super) fn paid_elsewhere(
+pub(super) async fn paid_elsewhere(
     online: Online<'_>,
     payment: &Payment,
     hash: TxHash,
 ) -> Result<Option<(Chain, Asset)>, PayError> {
     let all = chains::all(&online.home.store().read()?)?;
     for chain in all.into_iter().filter(|one| one.id() != payment.chain.id()) {
-        let state = online.call(online.ethereum().transaction(&chain.endpoint, hash));
+        let state = online
+            .call(online.ethereum().transaction(&chain.endpoint, hash))
+            .await;
         let Ok(TxState::Mined(mined)) = state else {
             continue;
         };

@@ -1,10 +1,12 @@
 //! Turns what the user typed into a payment to confirm.
 
+use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
     account::Account,
     feed::state::FeedState as _,
     name::Name,
     payment::{PaymentRequest, Transfer, Units},
+    seams::ChainError,
     time::Millis,
 };
 use ourspace_store::Reader;
@@ -12,7 +14,10 @@ use ourspace_store::Reader;
 use super::{
     error::PayError,
     ledger,
-    model::{Asset, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan, TipStatus},
+    model::{
+        Asset, NO_ESTIMATE, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan,
+        TipStatus,
+    },
     networks, track,
 };
 use crate::{
@@ -72,7 +77,7 @@ impl Payee {
 }
 
 /// A new payment, which is not stored, or an unsettled one that is the same.
-pub(crate) fn prepare(
+pub(crate) async fn prepare(
     online: Online<'_>,
     payee: &Payee,
     request: &PayRequest,
@@ -95,10 +100,10 @@ pub(crate) fn prepare(
         check_recipient(online, account)?;
     }
     chains::mark_in_use(online.home)?;
-    let chain = chain_of(online, payee, request)?;
-    let asset = asset_of(online, &chain, &payee.token(request.token.as_deref()))?;
+    let chain = chain_of(online, payee, request).await?;
+    let asset = asset_of(online, &chain, &payee.token(request.token.as_deref())).await?;
     let amount = Units::parse(&request.amount, asset.decimals)?;
-    let (recipient, risk) = recipient_of(online, payee, &chain, request.rpc.is_some())?;
+    let (recipient, risk) = recipient_of(online, payee, &chain, request.rpc.is_some()).await?;
     let to = recipient.account;
     let token = asset.token;
     let transfer = Transfer { to, token, amount };
@@ -110,7 +115,10 @@ pub(crate) fn prepare(
         post.map(|(author, _)| author),
     )?;
     let post = post.map(|(_, id)| id);
-    track::refresh_chain(online, &chain)?;
+    match track::refresh_chain(online, &chain).await {
+        Err(PayError::Chain(ChainsError::Rpc(error))) if is_tolerated(&error) => {}
+        result => result?,
+    }
     let mut same = ledger::all(&online.home.store().read()?)?;
     same.retain(|old| (old.chain.id(), old.transfer()) == (chain.id(), transfer));
     same.retain(|old| old.tip.as_ref().map(|tip| tip.post) == post);
@@ -123,7 +131,7 @@ pub(crate) fn prepare(
         .rfind(|old| old.progress.status == Status::Prepared);
     Ok(Payment {
         id: unsent.map_or_else(|| ledger::new_id(online.now), |old| old.id.clone()),
-        quote: quote(online, &chain, transfer, recipient.name.as_ref(), risk)?,
+        quote: quote(online, &chain, transfer, recipient.name.as_ref(), risk).await?,
         recipient,
         chain,
         own_endpoint: request.rpc.is_some(),
@@ -142,7 +150,7 @@ pub(crate) fn prepare(
 }
 
 /// Renews the fee and the warnings of a stored payment, if they are old.
-pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, PayError> {
+pub(crate) async fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, PayError> {
     if payment.progress.status != Status::Prepared || online.now < payment.quote.at + REQUOTE {
         return Ok(payment);
     }
@@ -150,7 +158,7 @@ pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, P
     let mut earlier = payment.quote.warnings.iter();
     let risk = earlier.find(|one| matches!(one, Warning::NoAddressOnChain { .. }));
     let name = payment.recipient.name.as_ref();
-    let fresh = quote(online, &chain, payment.transfer(), name, risk.cloned())?;
+    let fresh = quote(online, &chain, payment.transfer(), name, risk.cloned()).await?;
     ledger::update(online.home, &payment.id, online.now, |payment| {
         if payment.progress.status == Status::Prepared {
             payment.quote = fresh;
@@ -159,20 +167,28 @@ pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, P
     })
 }
 
-fn chain_of(online: Online<'_>, payee: &Payee, request: &PayRequest) -> Result<Chain, ChainsError> {
+async fn chain_of(
+    online: Online<'_>,
+    payee: &Payee,
+    request: &PayRequest,
+) -> Result<Chain, ChainsError> {
     let linked = payee
         .link()
         .and_then(|link| Some(link.chain_id?.to_string()));
     let name = request.chain.as_deref().or(linked.as_deref());
-    chains::select(online, name, request.rpc.as_deref())
+    chains::select(online, name, request.rpc.as_deref()).await
 }
 
-fn asset_of(online: Online<'_>, chain: &Chain, text: &str) -> Result<Asset, ChainsError> {
+async fn asset_of(online: Online<'_>, chain: &Chain, text: &str) -> Result<Asset, ChainsError> {
     if let Some(asset) = Asset::listed(chain, text) {
         return Ok(asset);
     }
     let token = match text.trim().starts_with("0x") {
-        true => online.call(online.ethereum().token(&chain.endpoint, text.parse()?))?,
+        true => {
+            online
+                .call(online.ethereum().token(&chain.endpoint, text.parse()?))
+                .await?
+        }
         false => None,
     };
     token
@@ -181,7 +197,7 @@ fn asset_of(online: Online<'_>, chain: &Chain, text: &str) -> Result<Asset, Chai
 }
 
 /// The recipient on a network, and the warning if a name has no address for that one.
-fn recipient_of(
+async fn recipient_of(
     online: Online<'_>,
     payee: &Payee,
     chain: &Chain,
@@ -191,7 +207,7 @@ fn recipient_of(
         Payee::Account(account) => (*account, None, None),
         Payee::Request(link) => (link.to, None, None),
         Payee::Name(name) => {
-            let (account, risk) = networks::resolve(online, name, chain, own_endpoint)?;
+            let (account, risk) = networks::resolve(online, name, chain, own_endpoint).await?;
             check_recipient(online, account)?;
             (account, Some(name.clone()), risk)
         }
@@ -277,7 +293,12 @@ fn asked_for(link: &PaymentRequest, chosen: &Asset) -> String {
         .join(", ")
 }
 
-fn quote(
+/// The browser app leaves signing and the fee to a wallet, so it can do without the endpoint.
+fn is_tolerated(error: &ChainError) -> bool {
+    IN_BROWSER && matches!(error, ChainError::Unavailable { .. })
+}
+
+async fn quote(
     online: Online<'_>,
     chain: &Chain,
     transfer: Transfer,
@@ -286,8 +307,12 @@ fn quote(
 ) -> Result<Quote, PayError> {
     let own = online.home.account()?;
     let to = transfer.to;
-    let estimate = online.call(online.ethereum().estimate(&chain.endpoint, own, transfer))?;
-    let elsewhere = networks::is_contract_elsewhere(online, chain, to)?;
+    let estimate = online.ethereum().estimate(&chain.endpoint, own, transfer);
+    let estimate = match online.call(estimate).await {
+        Err(error) if is_tolerated(&error) => NO_ESTIMATE,
+        estimate => estimate?,
+    };
+    let elsewhere = networks::is_contract_elsewhere(online, chain, to).await?;
     let reader = online.home.store().read()?;
     let mut warnings = cache::warnings(&reader, own, to)?;
     // An account that lost a name is still the one that the user means.

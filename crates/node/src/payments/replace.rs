@@ -35,7 +35,7 @@ fn raised(price: Units) -> Units {
 
 /// The payment and its replacement. If the endpoint does not answer, the fee is based on the
 /// earlier one alone, so that a payment that was never broadcast can be canceled offline.
-fn plan(
+async fn plan(
     online: Online<'_>,
     id: &str,
     kind: Replacement,
@@ -43,7 +43,9 @@ fn plan(
     let own = online.home.account()?;
     let stored = ledger::get(&online.home.store().read()?, id)?;
     let chain = track::current_chain(online, &stored)?;
-    let payment = track::refresh(online, &chain, stored.clone(), false).unwrap_or(stored);
+    let payment = track::refresh(online, &chain, stored.clone(), false)
+        .await
+        .unwrap_or(stored);
     let progress = &payment.progress;
     let signed = progress
         .signed
@@ -66,7 +68,9 @@ fn plan(
         .attempts
         .as_ref()
         .map_or(payment.quote.estimate.fee, |all| all.fee);
-    let current = online.call(online.ethereum().estimate(&chain.endpoint, own, transfer));
+    let current = online
+        .call(online.ethereum().estimate(&chain.endpoint, own, transfer))
+        .await;
     let current = current.map_or(last, |estimate| estimate.fee);
     let fee = Fee {
         max_price: raised(last.max_price).max(current.max_price),
@@ -94,16 +98,16 @@ fn plan(
 }
 
 /// The fee to confirm. It has a margin, because prices move until the user has confirmed it.
-pub(crate) fn fee_limit(
+pub(crate) async fn fee_limit(
     online: Online<'_>,
     id: &str,
     kind: Replacement,
 ) -> Result<Units, PayError> {
-    Ok(raised(plan(online, id, kind)?.1.fee.max()).rounded_up())
+    Ok(raised(plan(online, id, kind).await?.1.fee.max()).rounded_up())
 }
 
 /// Signs, stores and broadcasts the replacement.
-pub(crate) fn replace(
+pub(crate) async fn replace(
     online: Online<'_>,
     id: &str,
     kind: Replacement,
@@ -113,7 +117,7 @@ pub(crate) fn replace(
     if key.address() != online.home.account()? {
         return Err(PayError::OtherKey(key.address()));
     }
-    let (old, unsigned) = plan(online, id, kind)?;
+    let (old, unsigned) = plan(online, id, kind).await?;
     if unsigned.fee.max() > limit {
         return Err(PayError::Stale);
     }
@@ -139,7 +143,9 @@ pub(crate) fn replace(
         .home
         .write(|writer| Ok::<_, PayError>(crate::home::held::release_payment(writer, id)?))?;
     let chain = track::current_chain(online, &new)?;
-    let sent = online.call(online.ethereum().broadcast(&chain.endpoint, &signed));
+    let sent = online
+        .call(online.ethereum().broadcast(&chain.endpoint, &signed))
+        .await;
     // After any other error it may have arrived, and is broadcast again like a payment.
     let Err(error @ (ChainError::Rejected(_) | ChainError::NonceUsed(_))) = sent else {
         return Ok(new);

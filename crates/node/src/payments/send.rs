@@ -27,7 +27,7 @@ pub struct Approval<'k> {
 
 /// Sends a prepared payment, or returns it unchanged if it is past that. Once the transaction is
 /// stored, a broadcast that gets no answer is not an error: the payment is pending.
-pub(crate) fn send(
+pub(crate) async fn send(
     online: Online<'_>,
     payment: &Payment,
     approval: Approval<'_>,
@@ -42,7 +42,9 @@ pub(crate) fn send(
         return Err(PayError::OtherKey(approval.key.address()));
     }
     let chain = track::current_chain(online, payment)?;
-    let nonce = online.call(online.ethereum().nonce(&chain.endpoint, own))?;
+    let nonce = online
+        .call(online.ethereum().nonce(&chain.endpoint, own))
+        .await?;
     if let Some(name) = &payment.recipient.name {
         cache::bind(online.home, name, payment.recipient.account, online.now)?;
     }
@@ -74,7 +76,7 @@ pub(crate) fn send(
         Ok((payment, true))
     })?;
     match is_new {
-        true => Ok(track::submit(online, &chain, payment, true)),
+        true => Ok(track::submit(online, &chain, payment, true).await),
         false => Ok(payment),
     }
 }

@@ -247,7 +247,7 @@ pub(crate) fn unconfirmed(
 }
 
 /// Checks those of the tips that are on this chain. True if the status of one has changed.
-pub(crate) fn check(
+pub(crate) async fn check(
     online: Online<'_>,
     chain: &Chain,
     tips: &[Received],
@@ -259,7 +259,7 @@ pub(crate) fn check(
         .filter(|tip| tip.tip.chain_id == chain.id())
         .take(MAX_CHECKS)
     {
-        let judged = judge(online, chain, tip.clone());
+        let judged = judge(online, chain, tip.clone()).await;
         let failed = judged.is_err();
         let mut tip = judged
             .unwrap_or_else(|error| tip.clone().with(Status::Unconfirmed, &error.to_string()));
@@ -288,14 +288,20 @@ pub(crate) fn check(
 }
 
 /// Compares a claim with the chain: success, recipient, asset, amount and sender.
-fn judge(online: Online<'_>, chain: &Chain, mut received: Received) -> Result<Received, PayError> {
+async fn judge(
+    online: Online<'_>,
+    chain: &Chain,
+    mut received: Received,
+) -> Result<Received, PayError> {
     let Tip {
         tx_hash,
         token,
         amount,
         ..
     } = received.tip;
-    let state = online.call(online.ethereum().transaction(&chain.endpoint, tx_hash))?;
+    let state = online
+        .call(online.ethereum().transaction(&chain.endpoint, tx_hash))
+        .await?;
     let TxState::Mined(mined) = state else {
         let status = match online.now > received.date + DAY {
             true => Status::Invalid,
@@ -326,7 +332,9 @@ fn judge(online: Online<'_>, chain: &Chain, mut received: Received) -> Result<Re
         return Ok(received.with(Status::Invalid, "the transaction was sent by somebody else"));
     }
     if let Some(token) = token.filter(|token| chain.token(&token.to_string()).is_none()) {
-        let described = online.call(online.ethereum().token(&chain.endpoint, token))?;
+        let described = online
+            .call(online.ethereum().token(&chain.endpoint, token))
+            .await?;
         received.decimals = described.map(|token| token.decimals);
     }
     Ok(received.with(Status::Confirmed, ""))

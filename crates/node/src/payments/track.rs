@@ -39,19 +39,21 @@ pub(crate) fn current_chain(online: Online<'_>, payment: &Payment) -> Result<Cha
 
 /// Broadcasts a stored transaction, which is tracked further whatever goes wrong. A rejection counts
 /// only if the endpoint does not have the transaction after all.
-pub(super) fn submit(
+pub(super) async fn submit(
     online: Online<'_>,
     chain: &Chain,
     payment: Payment,
     is_first: bool,
 ) -> Payment {
-    broadcast(online, chain, &payment, is_first).unwrap_or_else(|error| {
-        tracing::warn!(%error, "could not broadcast a payment; it will be retried");
-        payment
-    })
+    broadcast(online, chain, &payment, is_first)
+        .await
+        .unwrap_or_else(|error| {
+            tracing::warn!(%error, "could not broadcast a payment; it will be retried");
+            payment
+        })
 }
 
-fn broadcast(
+async fn broadcast(
     online: Online<'_>,
     chain: &Chain,
     payment: &Payment,
@@ -62,9 +64,9 @@ fn broadcast(
     };
     let ethereum = online.ethereum();
     let at = &chain.endpoint;
-    match online.call(ethereum.broadcast(at, signed)) {
+    match online.call(ethereum.broadcast(at, signed)).await {
         Err(error @ (ChainError::Rejected(_) | ChainError::NonceUsed(_))) => {
-            let unknown = state_of(online, chain, payment)?.is_none();
+            let unknown = state_of(online, chain, payment).await?.is_none();
             let age = online.now.saturating_sub(payment.progress.since);
             match error {
                 _ if !unknown || !is_first && age <= PROPAGATION => Ok(payment.clone()),
@@ -94,14 +96,17 @@ fn give_up(
 }
 
 /// The transaction of a payment that is mined, or else one that is pending.
-fn state_of(
+async fn state_of(
     online: Online<'_>,
     chain: &Chain,
     payment: &Payment,
 ) -> Result<Option<(TxHash, TxState)>, PayError> {
     let mut pending = None;
     for hash in payment.progress.hashes() {
-        match online.call(online.ethereum().transaction(&chain.endpoint, hash))? {
+        match online
+            .call(online.ethereum().transaction(&chain.endpoint, hash))
+            .await?
+        {
             TxState::Unknown => {}
             TxState::Pending => pending = pending.or(Some((hash, TxState::Pending))),
             mined @ TxState::Mined(_) => return Ok(Some((hash, mined))),
@@ -112,7 +117,7 @@ fn state_of(
 
 /// Asks the chain about a payment and stores what has changed. With `resend`, a transaction that
 /// the endpoint does not know is broadcast again.
-pub(crate) fn refresh(
+pub(crate) async fn refresh(
     online: Online<'_>,
     chain: &Chain,
     payment: Payment,
@@ -125,9 +130,12 @@ pub(crate) fn refresh(
         return announce(online, payment);
     }
     let age = online.now.saturating_sub(payment.progress.since);
-    match (state_of(online, chain, &payment)?, payment.progress.status) {
+    match (
+        state_of(online, chain, &payment).await?,
+        payment.progress.status,
+    ) {
         (Some((hash, TxState::Mined(mined))), _) => {
-            announce(online, settle(online, chain, &payment, hash, &mined)?)
+            announce(online, settle(online, chain, &payment, hash, &mined).await?)
         }
         (None, Status::Pending) if age > DAY => {
             let why = match payment.progress.signed {
@@ -141,7 +149,7 @@ pub(crate) fn refresh(
         (known, Status::Pending) if resend && known.as_ref().is_none_or(|one| one.0 != hash) => {
             match is_stopped(online, &payment)? && !payment.progress.cancels(hash) {
                 true => Ok(payment),
-                false => Ok(submit(online, chain, payment, false)),
+                false => Ok(submit(online, chain, payment, false).await),
             }
         }
         // Storing it again takes it out of the index.
@@ -166,20 +174,20 @@ fn is_stopped(online: Online<'_>, payment: &Payment) -> Result<bool, PayError> {
 }
 
 /// Refreshes the open payments of one chain, oldest first, so that nonces are filled in order.
-pub(crate) fn refresh_chain(online: Online<'_>, chain: &Chain) -> Result<(), PayError> {
+pub(crate) async fn refresh_chain(online: Online<'_>, chain: &Chain) -> Result<(), PayError> {
     let open = ledger::open(&online.home.store().read()?)?;
     for payment in open
         .into_iter()
         .filter(|open| open.chain.id() == chain.id())
     {
-        refresh(online, chain, payment, true)?;
+        refresh(online, chain, payment, true).await?;
     }
     Ok(())
 }
 
 /// Whether a transaction may have made a payment where that cannot be seen: smart accounts (ERC-4337,
 /// EIP-7702) send the native currency in an inner call.
-pub(super) fn may_have_paid(
+pub(super) async fn may_have_paid(
     online: Online<'_>,
     chain: &Chain,
     payment: &Payment,
@@ -191,10 +199,12 @@ pub(super) fn may_have_paid(
         && payment.asset.token.is_none()
         && payment.progress.signed.is_none()
         && transfers.all(|(_, found)| found.to != payment.recipient.account)
-        && online.call(online.ethereum().runs_code(&chain.endpoint, hash))?)
+        && online
+            .call(online.ethereum().runs_code(&chain.endpoint, hash))
+            .await?)
 }
 
-fn settle(
+async fn settle(
     online: Online<'_>,
     chain: &Chain,
     payment: &Payment,
@@ -202,7 +212,7 @@ fn settle(
     mined: &Mined,
 ) -> Result<Payment, PayError> {
     let wanted = payment.transfer();
-    let unchecked = may_have_paid(online, chain, payment, hash, mined)?;
+    let unchecked = may_have_paid(online, chain, payment, hash, mined).await?;
     let exact = mined.transfers.iter().find(|(_, found)| *found == wanted);
     // A token may keep a fee, or report failure without reverting. A contract wallet's native
     // transfer is not visible at all.

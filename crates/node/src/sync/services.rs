@@ -2,6 +2,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
+use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
     seams::{ChainError, Dns, Ethereum, Web},
     time::Millis,
@@ -24,7 +25,7 @@ pub struct Services {
     pub local: bool,
     /// Whether the adapters connect through Tor, which takes longer.
     pub tor_only: bool,
-    /// The multi-threaded runtime that drives the adapters.
+    /// The runtime that drives the adapters. It is multi-threaded, except in the browser app.
     pub runtime: Handle,
     /// Ends all waiting at shutdown.
     pub stop: CancellationToken,
@@ -47,7 +48,8 @@ impl From<Offline> for ChainError {
     }
 }
 
-/// What an operation that uses the network works with. Its calls block.
+/// What an operation that uses the network works with. Its calls block their thread, also the `async`
+/// ones, except in the browser app.
 #[derive(Clone, Copy)]
 pub(crate) struct Online<'a> {
     pub(crate) home: &'a Home,
@@ -67,14 +69,22 @@ impl Online<'_> {
             .ok_or(Offline)
     }
 
-    pub(crate) fn call<T>(
+    /// Like [`wait`](Self::wait), for code that the browser app runs too.
+    pub(crate) async fn run<T>(&self, work: impl Future<Output = T>) -> Result<T, Offline> {
+        match IN_BROWSER {
+            true => Ok(work.await),
+            false => self.wait(work),
+        }
+    }
+
+    pub(crate) async fn call<T>(
         &self,
         call: impl Future<Output = Result<T, ChainError>>,
     ) -> Result<T, ChainError> {
-        self.wait(call)?
+        self.run(call).await?
     }
 
-    pub(crate) fn sleep(&self, time: Duration) -> Result<(), Offline> {
-        self.wait(async { tokio::time::sleep(time).await })
+    pub(crate) async fn sleep(&self, time: Duration) -> Result<(), Offline> {
+        self.run(async { tokio::time::sleep(time).await }).await
     }
 }

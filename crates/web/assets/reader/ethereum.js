@@ -18,15 +18,17 @@ const ANNOUNCE_TIMEOUT = 300;
  */
 export function discover(found) {
   const seen = new Set();
-  addEventListener("eip6963:announceProvider", (event) => {
+  // The browser app's pages are in a frame, and the browsers of wallet apps announce only to the top page.
+  const scope = frameElement?.ownerDocument.defaultView ?? window;
+  scope.addEventListener("eip6963:announceProvider", (event) => {
     const { info, provider } = /** @type {CustomEvent} */ (event).detail;
     if (seen.has(info.rdns)) return;
     seen.add(info.rdns);
     found(info.name, provider);
   });
-  dispatchEvent(new Event("eip6963:requestProvider"));
+  scope.dispatchEvent(new Event("eip6963:requestProvider"));
   setTimeout(() => {
-    const legacy = /** @type {{ ethereum?: Provider }} */ (window).ethereum;
+    const legacy = /** @type {{ ethereum?: Provider }} */ (scope).ethereum;
     if (seen.size === 0 && legacy) found("Wallet", legacy);
   }, ANNOUNCE_TIMEOUT);
 }

@@ -1,5 +1,7 @@
 //! Settings for networks, RPC endpoints and tokens.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::Form;
 use ourspace_node::payments::chains::{Chain, ChainEdit, ChainsError};
@@ -55,12 +57,16 @@ impl Change {
     }
 }
 
-pub(super) fn save(request: &PageRequest, Form(sent): Form<Change>) -> PageResult {
+pub(super) async fn save(request: Arc<PageRequest>, Form(sent): Form<Change>) -> PageResult {
     let node = request.node();
     match sent.change.as_str() {
         "remove" => node.remove_chain(&sent.name)?,
         "reset" => node.reset_chains()?,
-        _ => node.edit_chain(&sent.name, &sent.edit()?)?,
+        _ => {
+            node.payments()
+                .edit_chain(&sent.name, &sent.edit()?)
+                .await?
+        }
     }
     Ok(go("/settings/chains"))
 }

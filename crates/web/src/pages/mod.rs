@@ -107,7 +107,7 @@ use axum::{
     routing::{get, post},
 };
 
-use blocking::Blocking;
+use blocking::{Blocking, Offloaded};
 use request::PageRequest;
 
 use crate::{ON_DESKTOP, assets, auth::Session, live, state::AppState};
@@ -134,7 +134,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/advise", post(Blocking(act::advise)))
         .route("/settings/alerts", post(Blocking(settings::alerts)))
         .route("/read", post(Blocking(read_position::note)))
-        .route("/at/{account}", get(Blocking(profile::profile)))
+        .route("/at/{account}", get(Offloaded(profile::profile)))
         .route("/at/{account}/{id}", get(Blocking(thread::thread)))
         .route("/at/{account}/{id}/history", get(Blocking(edit::history)))
         .route(
@@ -145,7 +145,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/bookmarks", get(Blocking(bookmarks::bookmarks)))
         .route(
             "/people",
-            get(Blocking(people::people)).post(people::follow),
+            get(Blocking(people::people)).post(Offloaded(people::follow)),
         )
         .route(
             "/alerts",
@@ -157,9 +157,9 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
             get(Blocking(system_notifications::unread)),
         )
         .route("/alerts/names", get(Blocking(system_notifications::names)))
-        .route("/search", get(Blocking(search::search)))
+        .route("/search", get(Offloaded(search::search)))
         .route("/names", get(Blocking(search::names)))
-        .merge(connecting())
+        .merge(connecting().merge(payments_and_names()))
         .merge(friends_and_groups())
         .merge(
             messages::router()
@@ -209,7 +209,11 @@ pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
 /// The pages that need sockets, threads, other programs or a password.
 fn desktop_only() -> Router<Arc<AppState>> {
     import_and_export()
-        .merge(payments_and_names())
+        .route("/payments/{id}/sign", post(Blocking(payment::sign)))
+        .route(
+            "/payments/{id}/replace/{kind}",
+            get(Blocking(payment::ask_replace)).post(Blocking(payment::replace)),
+        )
         .merge(connections::router())
         .merge(contacts::router())
         .merge(phrases::router())
@@ -349,29 +353,24 @@ fn payments_and_names() -> Router<Arc<AppState>> {
     Router::new()
         .route(
             "/pay",
-            get(Blocking(pay::page)).post(Blocking(pay::prepare)),
+            get(Blocking(pay::page)).post(Offloaded(pay::prepare)),
         )
-        .route("/payments", get(Blocking(payments::page)))
-        .route("/payments/{id}", get(Blocking(payment::page)))
-        .route("/payments/{id}/sign", post(Blocking(payment::sign)))
+        .route("/payments", get(Offloaded(payments::page)))
+        .route("/payments/{id}", get(Offloaded(payment::page)))
         .route("/payments/{id}/wallet", post(Blocking(payment::wallet)))
         .route(
             "/payments/{id}/transaction",
-            post(Blocking(payment::transaction)),
+            post(Offloaded(payment::transaction)),
         )
         .route("/payments/{id}/discard", post(Blocking(payment::discard)))
         .route(
-            "/payments/{id}/replace/{kind}",
-            get(Blocking(payment::ask_replace)).post(Blocking(payment::replace)),
-        )
-        .route(
             "/settings/chains",
-            get(Blocking(chains::page)).post(Blocking(chains::save)),
+            get(Blocking(chains::page)).post(Offloaded(chains::save)),
         )
         .route("/settings/handles", post(Blocking(handles::save)))
         .route(
             "/settings/name",
-            get(Blocking(name::page)).post(Blocking(name::claim)),
+            get(Offloaded(name::page)).post(Blocking(name::claim)),
         )
 }
 

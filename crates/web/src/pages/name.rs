@@ -1,5 +1,7 @@
 //! Guides the user through claiming a domain or ENS name, and tests it.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::{Form, extract::Query};
 use ourspace_node::payments::names::{NameCheck, Outcome, Source, Step};
@@ -21,6 +23,7 @@ pub(super) struct Chosen {
 #[template(path = "name.html")]
 struct Page {
     shell: Shell,
+    resolvers: Option<String>,
     /// The names in the user's profile.
     claims: Vec<Name>,
     /// The name that is being set up.
@@ -75,15 +78,17 @@ impl Page {
     }
 }
 
-pub(super) fn page(request: &PageRequest, Query(chosen): Query<Chosen>) -> PageResult {
+pub(super) async fn page(request: Arc<PageRequest>, Query(chosen): Query<Chosen>) -> PageResult {
     let name: Option<Name> = chosen.name.map(|name| name.parse()).transpose()?;
-    let check = name
-        .map(|name| request.node().check_name(&name, None))
-        .transpose()?;
+    let check = match name {
+        Some(name) => Some(request.node().names().check(&name, None).await?),
+        None => None,
+    };
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let claims = snapshot.profile(request.own())?.names.value;
     html(&Page {
+        resolvers: request.name_resolvers()?,
         shell: request.shell(&view, "settings", request.words.t("name-title"))?,
         claims: claims.iter().filter_map(|name| name.parse().ok()).collect(),
         check,

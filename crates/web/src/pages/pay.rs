@@ -1,5 +1,7 @@
 //! The first step of a payment: recipient, amount, asset and network.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::{Form, extract::Query};
 use ourspace_node::payments::{PayError, PayRequest, Status, chains::Chain};
@@ -8,6 +10,7 @@ use serde::Deserialize;
 
 use super::{
     error::PageResult,
+    payments::Endpoints,
     request::{PageRequest, Shell, go, html},
 };
 use crate::view::Person;
@@ -30,6 +33,7 @@ struct Page {
     chains: Vec<Chain>,
     /// The first words of that post.
     excerpt: Option<String>,
+    endpoints: Endpoints,
 }
 
 impl Page {
@@ -70,6 +74,7 @@ pub(super) fn page(
         person,
         post,
         chains: snapshot.chains()?,
+        endpoints: Endpoints::of(request)?,
     })
 }
 
@@ -86,7 +91,7 @@ pub(super) struct Sent {
     notify: Option<String>,
 }
 
-pub(super) fn prepare(request: &PageRequest, Form(sent): Form<Sent>) -> PageResult {
+pub(super) async fn prepare(request: Arc<PageRequest>, Form(sent): Form<Sent>) -> PageResult {
     if request.words.has_decimal_comma() {
         Units::check_with_decimal_comma(&sent.amount).map_err(PayError::from)?;
     }
@@ -98,7 +103,8 @@ pub(super) fn prepare(request: &PageRequest, Form(sent): Form<Sent>) -> PageResu
         rpc: None,
         post: sent.post,
     };
-    let payment = request.node().prepare_payment(&typed.preferring_link())?;
+    let typed = typed.preferring_link();
+    let payment = request.node().payments().prepare(&typed).await?;
     if sent.notify.is_some() {
         request.node().notify_recipient(&payment, &sent.note)?;
     }

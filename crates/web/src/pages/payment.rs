@@ -1,6 +1,6 @@
 //! One payment: its confirmation with the three ways to pay, and later its state.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use askama::Template;
 use axum::{
@@ -52,7 +52,7 @@ struct Page {
 
 /// The three ways to pay.
 struct Methods {
-    /// Whether the account key is on this device.
+    /// Whether the account key can sign on this device.
     has_key: bool,
     /// Why the account itself cannot afford it.
     shortfall: Option<String>,
@@ -87,12 +87,12 @@ impl Page {
     }
 }
 
-pub(super) fn page(
-    request: &PageRequest,
+pub(super) async fn page(
+    request: Arc<PageRequest>,
     Path(id): Path<String>,
     Query(flags): Query<Flags>,
 ) -> PageResult {
-    let payment = request.node().payment(&id)?;
+    let payment = request.node().payments().current(&id).await?;
     let is_prepared = payment.progress.status == Status::Prepared;
     let accepted = flags.accepted.is_some() || payment.serious_warning().is_none();
     let snapshot = request.snapshot()?;
@@ -112,7 +112,7 @@ pub(super) fn page(
             .collect(),
         resumed: flags.resumed.is_some(),
         methods: (is_prepared && accepted)
-            .then(|| methods(request, &payment))
+            .then(|| methods(&request, &payment))
             .transpose()?,
         payment: payment.clone(),
     })?;
@@ -136,7 +136,7 @@ fn methods(request: &PageRequest, payment: &Payment) -> Result<Methods, PageErro
     });
     let shortfall = payment.check_funds().err();
     Ok(Methods {
-        has_key: request.home().keystore_path().exists(),
+        has_key: crate::ON_DESKTOP && request.home().keystore_path().exists(),
         shortfall: shortfall.map(|error| PageError::from(error).said(request.words).1),
         wallet: wallet.to_string(),
         qr: Qr::of(&forms.uri).map_err(PageError::failed)?.svg(),
@@ -193,18 +193,16 @@ pub(super) struct Reported {
     proof: Option<String>,
 }
 
-pub(super) fn transaction(
-    request: &PageRequest,
+pub(super) async fn transaction(
+    request: Arc<PageRequest>,
     Path(id): Path<String>,
     Form(sent): Form<Reported>,
 ) -> PageResult {
-    let hash = (
-        TxHash::pasted(&sent.hash).map_err(PayError::from)?,
-        sent.from_wallet,
-    );
-    let payment = request
-        .node()
-        .attach_transaction(&id, hash, sent.proof.as_deref())?;
+    let hash = TxHash::pasted(&sent.hash).map_err(PayError::from)?;
+    let payments = request.node().payments();
+    let payment = payments
+        .attach(&id, hash, sent.from_wallet, sent.proof.as_deref())
+        .await?;
     Ok(match sent.from_wallet {
         true => request.lead(&format!("/payments/{}", payment.id)),
         false => show(&payment),

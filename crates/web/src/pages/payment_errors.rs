@@ -60,6 +60,9 @@ impl From<LookupError> for PageError {
     fn from(error: LookupError) -> Self {
         match error {
             LookupError::Read(error) => error.into(),
+            LookupError::NotFound(name) if !crate::ON_DESKTOP && !name.is_ens() => {
+                Self::known("name-not-found-phone").because(&name)
+            }
             LookupError::NotFound(name) => Self::known("name-not-found").because(&name),
             LookupError::Invalid(_, why) => Self::known("name-not-found").because(&why),
             LookupError::Unreachable(_, why) => Self::known("name-unreachable").because(&why),

@@ -1,5 +1,7 @@
 //! The wallet page: balances, the receive code and the history.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::extract::Query;
 use ourspace_media::Qr;
@@ -26,9 +28,28 @@ pub(super) struct Wanted {
 struct Page {
     shell: Shell,
     balances: Option<Balances>,
+    endpoints: Endpoints,
     /// The receive code as an SVG image, once the phrases are written down.
     qr: Option<String>,
     history: Vec<PaymentRow>,
+}
+
+/// The RPC endpoints, which are named before they are first asked.
+pub(super) struct Endpoints {
+    pub(super) hosts: String,
+    /// Whether they have been asked before, so that balances may load by themselves.
+    pub(super) are_in_use: bool,
+}
+
+impl Endpoints {
+    pub(super) fn of(request: &PageRequest) -> Result<Self, PageError> {
+        let chains = request.snapshot()?.chains()?;
+        let hosts = Vec::from_iter(chains.iter().map(|chain| chain.view().rpc_host));
+        Ok(Self {
+            hosts: hosts.join(", "),
+            are_in_use: request.node().payments().is_in_use()?,
+        })
+    }
 }
 
 #[derive(Template)]
@@ -38,13 +59,13 @@ struct Balances {
     chains: Vec<ChainBalances>,
 }
 
-pub(super) fn page(request: &PageRequest, Query(wanted): Query<Wanted>) -> PageResult {
+pub(super) async fn page(request: Arc<PageRequest>, Query(wanted): Query<Wanted>) -> PageResult {
     let node = request.node();
     let mut balances = None;
     if wanted.balances.is_some() {
         let words = request.words;
-        let chains = node.wallet(None, None)?.chains;
-        node.sync_payments(None)?;
+        let chains = node.payments().wallet(None, None).await?.chains;
+        node.payments().sync(None).await?;
         let part = Balances { words, chains };
         if request.swaps {
             return html(&part);
@@ -60,6 +81,7 @@ pub(super) fn page(request: &PageRequest, Query(wanted): Query<Wanted>) -> PageR
     html(&Page {
         shell: request.shell(&view, "own", request.words.t("payments"))?,
         balances,
+        endpoints: Endpoints::of(&request)?,
         qr: match node.has_pending_phrases()? {
             true => None,
             false => Some(

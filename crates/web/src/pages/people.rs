@@ -1,5 +1,7 @@
 //! The People page: follows, suggestions, starter packs, and the box that finds an account.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::{
     Form,
@@ -37,6 +39,7 @@ const FOLLOWED_ELSEWHERE: usize = 1_000;
 #[template(path = "people.html")]
 struct Page {
     shell: Shell,
+    resolvers: Option<String>,
     people: Vec<Followed>,
     next: Option<usize>,
     suggestions: Suggestions,
@@ -153,6 +156,7 @@ pub(super) fn people(request: &PageRequest, Form(paging): Form<Paging>) -> PageR
         packs.push((pack, author));
     }
     html(&Page {
+        resolvers: request.name_resolvers()?,
         shell: request.shell(&view, "people", request.words.t("people"))?,
         people,
         next,
@@ -234,22 +238,19 @@ pub(super) fn retry(request: &PageRequest, Form(sent): Form<Retry>) -> PageResul
 
 /// The browser app can read only the websites on mirrors, and so resolves no name.
 pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
-    match crate::ON_DESKTOP || matches!(target, FollowTarget::Account(_) | FollowTarget::Invite(_))
-    {
+    match crate::ON_DESKTOP || !matches!(target, FollowTarget::WebFeed(_)) {
         true => Ok(()),
         false => Err(PageError::known("people-needs-link")),
     }
 }
 
 /// Follows or opens the target, or searches for a name, an email address or a phone number.
-pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
-    let text = sent.whom.clone();
-    let located =
-        request.offload(|node| async move { Box::pin(node.directory().locate(&text)).await });
-    let located = located.await;
-    request
-        .answer(move |request| find(request, &sent, located?))
-        .await
+pub(super) async fn follow(request: Arc<PageRequest>, Form(sent): Form<Whom>) -> PageResult {
+    let located = Box::pin(request.node().directory().locate(&sent.whom)).await?;
+    if located.is_none() {
+        request.node().names().prefetch(&sent.whom).await?;
+    }
+    find(&request, &sent, located)
 }
 
 /// `located` is the account that a mirror has named for the text.

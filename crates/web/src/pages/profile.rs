@@ -1,5 +1,7 @@
 //! The profile page.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::extract::{Path, Query};
 use ourspace_node::{
@@ -230,15 +232,21 @@ impl Tab {
     }
 }
 
-pub(super) fn profile(
-    request: &PageRequest,
-    Path(account): Path<String>,
+pub(super) async fn profile(
+    request: Arc<PageRequest>,
+    Path(text): Path<String>,
     Query(params): Query<Params>,
 ) -> PageResult {
-    let account = match account.parse().map_err(|_| PageError::absent())? {
-        Who::Account(account) => account,
-        name => return Ok(go(&format!("/at/{}", request.node().account_of(&name)?))),
-    };
+    match text.parse().map_err(|_| PageError::absent())? {
+        Who::Account(account) => show(&request, account, &params),
+        name => {
+            request.node().names().prefetch(&text).await?;
+            Ok(go(&format!("/at/{}", request.node().account_of(&name)?)))
+        }
+    }
+}
+
+fn show(request: &PageRequest, account: Account, params: &Params) -> PageResult {
     let tab = Tab::of(params.tab.as_deref());
     let is_preview =
         !matches!(tab, Tab::Follows | Tab::Followers) && preview::applies(request, account)?;

@@ -29,7 +29,7 @@ use ourspace_node::{
     sync::{discovery::Discovery, mirror::DiskProblem},
 };
 use ourspace_platform::task::{offload, spawn_blocking};
-use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
+use ourspace_protocol::{account::Account, feed::model::ItemId, seams::BoxFuture, time::Millis};
 use ourspace_wallet::{Mnemonic, SecretKey};
 
 pub(super) use super::redirect::{go, lead};
@@ -172,6 +172,7 @@ struct ErrorPage {
 }
 
 type Handler = Box<dyn FnOnce(&PageRequest) -> PageResult + Send>;
+type AsyncHandler = Box<dyn FnOnce(Arc<PageRequest>) -> BoxFuture<'static, PageResult> + Send>;
 
 impl PageRequest {
     /// Responds with the result of `make`, which may block on disk I/O.
@@ -189,6 +190,17 @@ impl PageRequest {
                 self.words = words;
             }
             make(&self).unwrap_or_else(|error| self.error(error))
+        });
+        made.await.unwrap_or_else(|error| broken(&error))
+    }
+
+    /// Responds with the result of `make`, which may block on disk I/O between its waits for the network.
+    pub(super) async fn answer_offloaded(mut self, make: AsyncHandler) -> Response {
+        let made = offload(async move {
+            self.words = self.chosen_words().unwrap_or(self.words);
+            let request = Arc::new(self);
+            let made = make(Arc::clone(&request)).await;
+            made.unwrap_or_else(|error| request.error(error))
         });
         made.await.unwrap_or_else(|error| broken(&error))
     }
@@ -249,6 +261,12 @@ impl PageRequest {
             let wait = std::time::Duration::from_secs((account != self.own()).into());
             self.app.node.fetch_foreign(account, post, wait);
         }
+    }
+
+    /// In the browser app, the text that names the servers which look up names.
+    pub(super) fn name_resolvers(&self) -> Result<Option<String>, PageError> {
+        let host = self.node().names().ens_host()?.filter(|_| !ON_DESKTOP);
+        Ok(host.map(|host| self.words.x("name-resolvers", &host)))
     }
 
     /// The account key, within the rate limit on passwords. Once the browser app has erased the key, it

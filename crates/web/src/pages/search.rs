@@ -1,5 +1,7 @@
 //! Local search: accounts by name and posts by text.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::{Form, extract::Query};
 use ourspace_node::{
@@ -51,7 +53,15 @@ struct Page {
     directory: Option<String>,
 }
 
-pub(super) fn search(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
+pub(super) async fn search(request: Arc<PageRequest>, Query(params): Query<Params>) -> PageResult {
+    if params.from.is_none() {
+        // A query that names no account is searched for as text.
+        request.node().names().prefetch(&params.q).await.ok();
+    }
+    results(&request, params)
+}
+
+fn results(request: &PageRequest, params: Params) -> PageResult {
     // Redirect a post's link to that post.
     if let Ok(Target::Item(account, id)) = params.q.trim().parse() {
         return Ok(go(&format!("/at/{account}/{id}")));

@@ -21,7 +21,10 @@ use super::{
     content::{PER_PAGE, Page, Story, Website, numbered},
     view::{View, encoded},
 };
-use crate::blog::articles::Article;
+use crate::{
+    blog::articles::Article,
+    payments::chains::{self, ETHEREUM},
+};
 
 #[derive(Template)]
 #[template(path = "article.html")]
@@ -170,7 +173,11 @@ impl Website {
             .ok(),
             Page::Tip => {
                 let v = view(labels.tip);
-                let qr = Some(Qr::of(&format!("ethereum:{}", self.account)).ok()?.svg());
+                let qr = Some(
+                    Qr::of(&format!("ethereum:{}@{ETHEREUM}", self.account))
+                        .ok()?
+                        .svg(),
+                );
                 AddressPage { v, qr }.render().ok()
             }
             Page::Style => Some(

@@ -22,7 +22,7 @@ struct Resolved {
 }
 
 /// Asks all sources. A failure is stored only for a name that is known or `claimed`.
-fn look_up(
+async fn look_up(
     online: Online<'_>,
     name: &Name,
     how: Lookup<'_>,
@@ -30,7 +30,7 @@ fn look_up(
 ) -> Result<Resolved, LookupError> {
     let known = cache::get(&online.home.store().read()?, name)?;
     let usual = known.as_ref().and_then(|entry| Some(entry.target?.source));
-    let steps = ask(online, name, how)?;
+    let steps = ask(online, name, how).await?;
     let target = verdict(name, &steps, usual);
     // What another endpoint says about ENS must not be shown as verified later.
     let foreign = name.is_ens() && how.via.is_some_and(|via| !via.has_ens());
@@ -55,32 +55,35 @@ fn look_up(
 }
 
 /// The account that all of a name's sources agree on right now, and those that name it.
-pub(crate) fn resolve(
+pub(crate) async fn resolve(
     online: Online<'_>,
     name: &Name,
     how: Lookup<'_>,
 ) -> Result<(Account, Vec<Source>), LookupError> {
-    let Resolved { steps, target } = look_up(online, name, how, false)?;
+    let Resolved { steps, target } = look_up(online, name, how, false).await?;
     let naming = steps.iter().filter(|step| step.account.is_some());
     Ok((target?.0, naming.map(|step| step.source).collect()))
 }
 
 /// The account that a name most likely means, in at most one DNS round trip if it has a TXT record.
-pub(crate) fn resolve_quickly(online: Online<'_>, name: &Name) -> Result<Account, LookupError> {
+pub(crate) async fn resolve_quickly(
+    online: Online<'_>,
+    name: &Name,
+) -> Result<Account, LookupError> {
     let how = Lookup {
         quick: true,
         via: None,
     };
-    Ok(verdict(name, &ask(online, name, how)?, None)?.0)
+    Ok(verdict(name, &ask(online, name, how).await?, None)?.0)
 }
 
 /// Checks both directions, and reports every step.
-pub(crate) fn check(
+pub(crate) async fn check(
     online: Online<'_>,
     name: &Name,
     how: Lookup<'_>,
 ) -> Result<NameCheck, LookupError> {
-    let Resolved { mut steps, target } = look_up(online, name, how, false)?;
+    let Resolved { mut steps, target } = look_up(online, name, how, false).await?;
     let own = online.home.account()?;
     let account = target.as_ref().ok().map(|found| found.0);
     let mut verified = false;
@@ -124,7 +127,10 @@ pub(crate) fn check(
 /// A lookup tells the name's owner that someone is interested, and ENS needs an RPC endpoint. So
 /// for quiet follows, and for ENS before the first use of payments, only names that the user has
 /// looked up are checked.
-pub(crate) fn verify_claims(online: Online<'_>, account: Account) -> Result<bool, LookupError> {
+pub(crate) async fn verify_claims(
+    online: Online<'_>,
+    account: Account,
+) -> Result<bool, LookupError> {
     let reader = online.home.store().read()?;
     let profile = reader.feed(account)?.profile();
     let profile = profile.map_err(|error| LookupError::Read(error.into()))?;
@@ -143,7 +149,7 @@ pub(crate) fn verify_claims(online: Online<'_>, account: Account) -> Result<bool
     drop(reader);
     for (name, due) in &names {
         if *due {
-            look_up(online, name, Lookup::default(), true)?;
+            look_up(online, name, Lookup::default(), true).await?;
         }
         let entry = cache::get(&online.home.store().read()?, name)?;
         if entry.is_some_and(|entry| {

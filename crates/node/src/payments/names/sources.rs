@@ -35,16 +35,16 @@ pub(crate) struct Lookup<'a> {
     pub(crate) via: Option<&'a Chain>,
 }
 
-pub(super) fn ask(
+pub(super) async fn ask(
     online: Online<'_>,
     name: &Name,
     how: Lookup<'_>,
 ) -> Result<Vec<Step>, LookupError> {
     if name.is_ens() {
-        return Ok(vec![ens(online, name, how.via)?]);
+        return Ok(vec![ens(online, name, how.via).await?]);
     }
     let web = async { tokio::join!(site(online, name), page(online, name)) };
-    Ok(online.wait(async {
+    let steps = async {
         let (mut steps, (site, page)) = if how.quick {
             let steps = dns(online, name).await;
             if steps.iter().any(|step| step.outcome != Outcome::Absent) {
@@ -56,7 +56,8 @@ pub(super) fn ask(
         };
         steps.extend([site, page]);
         steps
-    })?)
+    };
+    Ok(online.run(Box::pin(steps)).await?)
 }
 
 /// One step for each record.
@@ -158,7 +159,7 @@ async fn fetch(online: Online<'_>, name: &Name, path: &str) -> Result<Option<Vec
     }
 }
 
-pub(crate) fn ens(
+pub(crate) async fn ens(
     online: Online<'_>,
     name: &Name,
     via: Option<&Chain>,
@@ -173,7 +174,7 @@ pub(crate) fn ens(
         let call = online
             .ethereum()
             .resolve_ens(&chain.endpoint, chain.ens_registry, name);
-        match online.call(call) {
+        match online.call(call).await {
             Ok(Some(account)) => return Ok(Step::found(Source::Ens, account, "ENS")),
             Ok(None) => {
                 return Ok(step(

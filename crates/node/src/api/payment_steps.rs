@@ -1,0 +1,179 @@
+//! The steps of a payment that wait for a chain, in the form that the browser app can run.
+//!
+//! They block their thread, although they are `async`. The methods of [`Node`] with the same purpose document them.
+
+use std::time::{Duration, Instant};
+
+use ourspace_protocol::{backoff::Backoff, payment::TxHash};
+
+use super::{
+    daemon::Wake,
+    node::Node,
+    settings::DEMO_ACCOUNTS,
+    target::{Who, payment_link},
+};
+use crate::payments::{
+    PayError, PayRequest, Payment, Status, Wallet, balances,
+    chains::{self, Chain, ChainEdit, ChainsError},
+    external, ledger,
+    quote::{self, Payee},
+    tips, track,
+};
+
+type Result<T> = std::result::Result<T, PayError>;
+
+/// The first and the longest pause between two checks of a pending payment.
+const POLL: Backoff = Backoff::from_millis(2, 2_000);
+
+/// The handle for payments, from [`Node::payments`].
+#[derive(Clone, Copy, Debug)]
+pub struct Payments<'n>(&'n Node);
+
+impl Node {
+    /// The steps of a payment that wait for a chain.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn payments(&self) -> Payments<'_> {
+        Payments(self)
+    }
+}
+
+impl Payments<'_> {
+    /// Whether the user has used a payment feature. Until then, no endpoint is asked without their action.
+    pub fn is_in_use(self) -> Result<bool> {
+        Ok(chains::in_use(&self.0.home().store().read()?)?)
+    }
+
+    pub(super) async fn quote(self, request: &PayRequest) -> Result<Payment> {
+        let payee = match payment_link(&request.to).map_err(PayError::Recipient)? {
+            Some(link) => Payee::Request(link),
+            None => match request.to.parse::<Who>() {
+                Ok(Who::Account(account)) => Payee::Account(account),
+                Ok(Who::Name(name)) => Payee::Name(name),
+                Err(error) => return Err(PayError::Recipient(error.to_string())),
+            },
+        };
+        let demo = DEMO_ACCOUNTS.get(self.0.home())?;
+        if payee
+            .account()
+            .is_some_and(|account| demo.contains(&account))
+        {
+            let why = "that is a demo account: money sent to it is lost";
+            return Err(PayError::Recipient(why.to_owned()));
+        }
+        Box::pin(quote::prepare(self.0.online_async()?, &payee, request)).await
+    }
+
+    /// See [`Node::prepare_payment`].
+    pub async fn prepare(self, request: &PayRequest) -> Result<Payment> {
+        let payment = self.quote(request).await?;
+        if payment.progress.status == Status::Prepared {
+            ledger::add(self.0.home(), &payment, self.0.now())?;
+        }
+        Ok(payment)
+    }
+
+    /// See [`Node::payment`].
+    pub async fn current(self, id: &str) -> Result<Payment> {
+        let payment = self.0.stored_payment(id)?;
+        match payment.progress.status {
+            Status::Prepared => quote::requote(self.0.online_async()?, payment).await,
+            _ => Ok(self.await_outcome(payment, Duration::ZERO).await),
+        }
+    }
+
+    pub(super) async fn await_outcome(self, mut payment: Payment, timeout: Duration) -> Payment {
+        let start = Instant::now();
+        let mut pause = POLL.first;
+        loop {
+            match self.refresh(payment.clone(), pause == POLL.max).await {
+                Ok(current) => payment = current,
+                Err(error) => tracing::debug!(%error, "could not check a payment"),
+            }
+            let sleep = async { self.0.online_async()?.sleep(pause).await };
+            if payment.progress.status != Status::Pending
+                || start.elapsed() >= timeout
+                || sleep.await.is_err()
+            {
+                return payment;
+            }
+            pause = POLL.after(pause);
+        }
+    }
+
+    pub(crate) async fn refresh(self, payment: Payment, resend: bool) -> Result<Payment> {
+        let online = self.0.online_async()?;
+        let tip = payment.tip.clone();
+        let chain = track::current_chain(online, &payment)?;
+        let payment = Box::pin(track::refresh(online, &chain, payment, resend)).await?;
+        if payment.tip != tip {
+            self.0.daemon().wake(Wake::Changed);
+        }
+        Ok(payment)
+    }
+
+    /// See [`Node::attach_transaction`].
+    pub async fn attach(
+        self,
+        id: &str,
+        hash: TxHash,
+        from_wallet: bool,
+        proof: Option<&str>,
+    ) -> Result<Payment> {
+        external::attach(self.0.online_async()?, id, hash, from_wallet, proof).await
+    }
+
+    /// See [`Node::wallet`].
+    pub async fn wallet(self, chain: Option<&str>, rpc: Option<&str>) -> Result<Wallet> {
+        let chains = self.selected_chains(chain, rpc).await?;
+        Ok(Wallet {
+            account: self.0.account(),
+            receive_uri: self.0.receive_uri(),
+            chains: balances::on(self.0.online_async()?, &chains).await?,
+        })
+    }
+
+    /// See [`Node::sync_payments`].
+    pub async fn sync(self, rpc: Option<&str>) -> Result<()> {
+        let online = self.0.online_async()?;
+        let chains = self.selected_chains(None, rpc).await?;
+        tips::collect(online.home)?;
+        let reader = online.home.store().read()?;
+        let open = ledger::open(&reader)?;
+        let waiting = tips::unconfirmed(&reader, None)?;
+        drop(reader);
+        for chain in &chains {
+            tips::check(online, chain, &waiting).await?;
+        }
+        if let (Some(_), Some(chain)) = (rpc, chains.first()) {
+            self.0.daemon().wake(Wake::Changed);
+            return Box::pin(track::refresh_chain(online, chain)).await;
+        }
+        for payment in open {
+            if let Err(error) = self.refresh(payment, true).await {
+                tracing::debug!(%error, "could not check a payment");
+            }
+        }
+        self.0.refresh_clients();
+        Ok(())
+    }
+
+    async fn selected_chains(self, name: Option<&str>, rpc: Option<&str>) -> Result<Vec<Chain>> {
+        chains::mark_in_use(self.0.home())?;
+        Ok(match (name, rpc) {
+            (None, None) => chains::all(&self.0.home().store().read()?)?,
+            _ => vec![chains::select(self.0.online_async()?, name, rpc).await?],
+        })
+    }
+
+    /// See [`Node::edit_chain`].
+    pub async fn edit_chain(
+        self,
+        name: &str,
+        edit: &ChainEdit,
+    ) -> std::result::Result<(), ChainsError> {
+        let online = self.0.online_async();
+        let online = online.map_err(|offline| ChainsError::Rpc(offline.into()))?;
+        chains::edit(online, name, edit).await
+    }
+}
