@@ -49,6 +49,9 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
             Some(https) => json!(https.check(&parts.uplink.tor.egress).await?),
             None => json!(HttpsCheck::default()),
         },
+        HostCall::CheckTurn => {
+            json!(crate::turn::check(&parts.home, &parts.uplink.tor.egress).await)
+        }
         HostCall::Alert { url, private } => json!(
             alert(parts, &url, private)
                 .await

@@ -17,6 +17,7 @@ mod people;
 mod port;
 mod services;
 mod shutdown;
+mod turn;
 mod wiring;
 
 // Hidden items serve the `ourspace` program of the same version, and may change in any release.

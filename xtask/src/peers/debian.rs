@@ -44,6 +44,7 @@ const PACKAGES: &[Package] = &[
     program("aria2", "1.36", "aria2c"),
     program("caddy", "2.6", "caddy"),
     program("chromium-headless-shell", "132", "chromium-headless-shell"),
+    program("coturn", "4.6", "turnserver"),
     program("curl", "7.74", "curl"),
     program("dbus-bin", "1.14", "dbus-send"),
     program("dbus-daemon", "1.14", "dbus-daemon"),

@@ -15,9 +15,9 @@ const CRATES: [&str; 2] = ["crates/node/src/", "crates/store/src/"];
 /// What stands before the string literal that defines a key.
 const DEFINITIONS: [&str; 4] = ["str = ", "Setting(", "setting(", "format!("];
 /// These end the names of files, which look like keys.
-const EXTENSIONS: [&str; 15] = [
-    "cbor", "css", "csv", "db", "html", "js", "json", "lock", "md", "rss", "sock", "toml", "txt",
-    "xml", "ics",
+const EXTENSIONS: [&str; 16] = [
+    "cbor", "conf", "css", "csv", "db", "html", "js", "json", "lock", "md", "rss", "sock", "toml",
+    "txt", "xml", "ics",
 ];
 
 pub(super) fn check(texts: &[Text], sources: &[Source]) -> Complaints {

@@ -10,7 +10,7 @@ use ourspace_protocol::host::{
 
 use super::Node;
 use crate::{
-    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, calls, communities},
+    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, TurnServer, calls, communities},
     identity::Identity,
 };
 
@@ -95,6 +95,12 @@ impl Node {
                 let store = home.store();
                 store.write(|writer| communities::keep(writer, &user, grant.device, &wanted))?;
                 Ok(Reply::Done {})
+            }
+            (SignedCall::Turn {}, Some(user)) => {
+                let server = TurnServer::load(home)?;
+                Ok(Reply::Turn(
+                    server.map(|server| server.credentials(user.account, now)),
+                ))
             }
             (SignedCall::Operate(call), Some(user)) if user.is_operator => {
                 Ok(Reply::Operated(self.operator()?.serve(call)))

@@ -14,12 +14,13 @@ use ourspace_protocol::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
+use url::Url;
 
 use super::{InvitationError, LinkOptions, Node, Wake};
 use crate::{
     hosting::{
         FrontPage, HostCall, HostError, HostPairing, HttpsCheck, JoinAnswer, MirrorStatus,
-        NodeAddresses, OperatorCommand, OperatorLink,
+        NodeAddresses, OperatorCommand, OperatorLink, TurnOptions, TurnServer, TurnView,
         client::{self, Host},
         communities, front_page, guests, handles,
         operator::{self, OperatorCall},
@@ -303,6 +304,33 @@ impl Operator<'_> {
     /// On a mirror: checks the names, the port and the certificate.
     pub fn check_https(self) -> Result<HttpsCheck> {
         block_on(self.0.host_request(HostCall::CheckHttps))
+    }
+
+    /// On a mirror: writes the configuration for coturn. From then on its users get credentials.
+    pub fn set_up_turn(self, options: &TurnOptions) -> Result<TurnView> {
+        self.0.require_mirror(true)?;
+        let own_domain = || {
+            let https = self
+                .0
+                .host_call::<NodeAddresses>(HostCall::Addresses)
+                .ok()?
+                .https?;
+            Some(Url::parse(&https.origin).ok()?.host_str()?.to_owned())
+        };
+        let name = options.name.clone().or_else(own_domain);
+        TurnServer::configure(self.0.home(), &name.ok_or(HostError::TurnName)?, options)
+    }
+
+    /// On a mirror: deletes that configuration.
+    pub fn remove_turn(self) -> Result<()> {
+        self.0.require_mirror(true)?;
+        TurnServer::remove(self.0.home())
+    }
+
+    /// On a mirror: checks that its TURN server takes its credentials and refuses private peers. `None` if it has none.
+    pub fn check_turn(self) -> Result<Option<std::result::Result<String, String>>> {
+        self.0.require_mirror(true)?;
+        block_on(self.0.host_request(HostCall::CheckTurn))
     }
 }
 

@@ -34,6 +34,9 @@ pub enum HostCall {
     /// Returns [`HttpsCheck`](super::view::HttpsCheck).
     #[doc(hidden)]
     CheckHttps,
+    /// Returns what the TURN server does, as a `Result` of two texts, or null if there is none.
+    #[doc(hidden)]
+    CheckTurn,
     /// Posts a Web Push message, and returns a [`PushResponse`] or the cause of the failure, as a `Result`.
     #[doc(hidden)]
     Push {

@@ -46,6 +46,11 @@ pub enum HostError {
     /// See [`Refusal`].
     #[error(transparent)]
     Refused(#[from] Refusal),
+    /// A TURN server has no valid name.
+    #[error(
+        "give the TURN server's domain name or public IPv4 address with --name, without a port"
+    )]
+    TurnName,
     /// The operation needs a running node.
     #[error("the node is not running: start it with `ourspace run`, then try again")]
     NotRunning,

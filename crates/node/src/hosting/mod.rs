@@ -44,6 +44,7 @@ mod safety;
 pub(crate) mod server;
 pub(crate) mod status;
 pub(crate) mod takedown;
+mod turn;
 pub(crate) mod user;
 mod view;
 pub(crate) mod web_push;
@@ -63,6 +64,8 @@ pub use links::link_preview;
 #[doc(hidden)]
 pub use operator::{OperatorCommand, OperatorLink};
 pub use server::{DEFAULT_QUOTA, init};
+#[doc(hidden)]
+pub use turn::{TurnOptions, TurnServer, TurnView};
 pub use view::{
     AlertsView, FrontPage, HostPairing, HostState, HostView, HostedUser, HostingView, JoinRequest,
     MirrorStatus, NotBackedUp,

@@ -47,6 +47,8 @@ pub enum SignedCall {
     List(bool),
     /// Sets the communities that the mirror keeps for the device.
     Keep(Vec<CommunityId>),
+    /// Asks for credentials of the mirror's TURN server.
+    Turn {},
     /// A command of the operator. Its JSON belongs to the implementation.
     Operate(serde_json::Value),
 }
@@ -60,6 +62,28 @@ pub struct ListedUser {
     pub display_name: String,
     /// Their handle on the mirror.
     pub handle: Option<String>,
+}
+
+/// A TURN server with credentials, in the form of the `RTCIceServer` of browsers.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IceServer {
+    pub urls: Vec<String>,
+    pub username: String,
+    pub credential: String,
+}
+
+impl IceServer {
+    /// Whether it has 1 to 4 URLs, all for TURN, and no text of more than 300 bytes.
+    #[must_use]
+    pub fn is_valid(&self) -> bool {
+        let mut texts = self.urls.iter().chain([&self.username, &self.credential]);
+        (1..=4).contains(&self.urls.len())
+            && texts.all(|text| text.len() <= 300)
+            && self
+                .urls
+                .iter()
+                .all(|url| url.starts_with("turn:") || url.starts_with("turns:"))
+    }
 }
 
 /// A mirror's answer to a call.
@@ -88,6 +112,8 @@ pub enum Reply {
     Community(community::Response),
     /// The watched communities that have changed.
     Summaries(Vec<(CommunityId, Summary)>),
+    /// `None` if the mirror has no TURN server.
+    Turn(Option<IceServer>),
     /// The result of [`SignedCall::Operate`].
     Operated(serde_json::Value),
 }
@@ -102,7 +128,7 @@ macro_rules! opaque_debug {
     )*};
 }
 
-opaque_debug!(AnonymousCall, SignedCall, Reply, Offer, Sync);
+opaque_debug!(AnonymousCall, SignedCall, Reply, IceServer, Offer, Sync);
 
 fn context((device, mirror): Peers<'_>) -> String {
     format!("ourspace/call/1\n{device}\n{mirror}\n")

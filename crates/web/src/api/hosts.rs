@@ -55,6 +55,23 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
+            "PUT",
+            "/hosting/turn",
+            "On a mirror: write the configuration for coturn, and give its users credentials for calls.",
+            Some("host-turn"),
+            set_up_turn,
+        ),
+        "turn_options",
+    ),
+    route(
+        "DELETE",
+        "/hosting/turn",
+        "On a mirror: delete that configuration.",
+        None,
+        remove_turn,
+    ),
+    taking(
+        route(
             "PATCH",
             "/hosting/users/{account}",
             "On a mirror, or as its operator: change a user's quota.",
@@ -297,6 +314,15 @@ fn pair(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Quota { quota } = call.object()?;
     Answer::of(&block_on(node.operator()?.pair(Some(quota)))?).map(Answer::made)
+}
+
+fn set_up_turn(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.operator()?.set_up_turn(&call.object()?)?)
+}
+
+fn remove_turn(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.operator()?.remove_turn()?;
+    Ok(Answer::done())
 }
 
 fn set_quota(call: &ApiCall) -> Result<Answer, Problem> {

@@ -128,6 +128,8 @@ const SHARED: &[Entry] = schemas! {
     "device-link" as DeviceLink: api::PhoneLinkView;
     /// Output of `ourspace host pair --json`. A new pairing code.
     "host-pair" as HostPair: hosting::HostPairing;
+    /// Output of `ourspace host turn --json`. A mirror's TURN server.
+    "host-turn" as HostTurn: hosting::TurnView;
     /// ourspace import --json. What an import did; with --dry-run, what it would do.
     "import" as ImportReport: api::ReviewedImport;
     /// Output of `ourspace invite --json`. The invite link that others use to follow this account.
@@ -350,6 +352,8 @@ const REQUESTS: &[Entry] = schemas! {
     "host_handle" as HostHandle: super::hosts::NewHandle;
     /// A user's quota.
     "host_quota" as HostQuota: super::hosts::Quota;
+    /// How to set up a TURN server.
+    "turn_options" as TurnOptions: hosting::TurnOptions;
     /// What to make magnet links for.
     "magnet_request" as MagnetRequest: super::gittorrent::Wanted;
     /// A change to a message.

@@ -119,6 +119,15 @@ pub(crate) fn run(context: &Context) -> Outcome {
                 }));
             }
         }
+        if let Ok(check) = node.operator().and_then(|operator| operator.check_turn()) {
+            let absent = "No TURN server, so most calls between networks fail. See `ourspace host turn --help`.";
+            let result = check.unwrap_or_else(|| Ok(absent.to_owned()));
+            findings.push(Finding {
+                what: "calls",
+                ok: result.is_ok(),
+                text: result.unwrap_or_else(|problem| problem),
+            });
+        }
     }
     findings.push(disk(&context.home));
     // Tox is optional, so its absence does not fail the check.

@@ -1,13 +1,14 @@
 //! The subcommands of `ourspace host` for a mirror's operator. They work on the mirror, and on the operator's own
 //! devices.
 
-use std::process::ExitCode;
+use std::{net::IpAddr, num::NonZeroU16, process::ExitCode};
 
 use clap::Subcommand;
 use ourspace_node::{
     api::Node,
     hosting::{
         FrontPageChange, HostPairing, JoinAnswer, MirrorStatus, OperatorCommand, OperatorLink,
+        TurnOptions, TurnView,
     },
 };
 use ourspace_platform::task::block_on;
@@ -30,6 +31,21 @@ pub(super) enum Action {
         /// Make the current operator an ordinary user
         #[arg(long)]
         replace: bool,
+    },
+    /// On a mirror: write the configuration for coturn, which relays your users' calls
+    Turn {
+        /// The TURN server's domain name or IPv4 address [default: the running mirror's domain]
+        #[arg(long)]
+        name: Option<String>,
+        /// Its UDP and TCP port [default: 3478]
+        #[arg(long)]
+        port: Option<NonZeroU16>,
+        /// Its public address, if this computer is behind NAT
+        #[arg(long, value_name = "ADDRESS")]
+        external_ip: Option<IpAddr>,
+        /// Delete the configuration, and give out no more credentials
+        #[arg(long, conflicts_with_all = ["name", "port", "external_ip"])]
+        off: bool,
     },
     /// As an operator: show the users, reports and requests to join
     Users,
@@ -117,6 +133,21 @@ pub(super) fn run(
         Action::Operator { replace } => {
             let link = operator.create_link(*replace)?;
             context.output.answer(&link, describe_link(&link)?)?;
+            return Ok(Some(ExitCode::SUCCESS));
+        }
+        Action::Turn { off: true, .. } => return Ok(operator.remove_turn().map(|()| None)?),
+        Action::Turn {
+            name,
+            port,
+            external_ip,
+            ..
+        } => {
+            let server = operator.set_up_turn(&TurnOptions {
+                name: name.clone(),
+                port: *port,
+                external_ip: *external_ip,
+            })?;
+            context.output.answer(&server, describe_turn(&server))?;
             return Ok(Some(ExitCode::SUCCESS));
         }
         Action::Users => return show_users(node, context).map(Some),
@@ -318,4 +349,19 @@ pub(super) fn describe_mirror(mirror: &MirrorStatus, is_local: bool) -> Vec<Stri
             .then(|| "Add a user with `ourspace host pair`.".to_owned()),
     );
     lines
+}
+
+fn describe_turn(
+    TurnView {
+        name, port, config, ..
+    }: &TurnView,
+) -> String {
+    format!(
+        "Your users now get credentials for {name}:{port}. To start coturn there, on Debian or Ubuntu:\n\n  \
+         sudo apt install coturn\n  \
+         sudo install -m 640 -g turnserver '{}' /etc/turnserver.conf\n  \
+         sudo systemctl restart coturn\n\n\
+         Open port {port} for UDP and TCP, and the UDP ports 49152 to 65535. Then run `ourspace doctor`.",
+        config.display()
+    )
 }
