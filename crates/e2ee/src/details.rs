@@ -32,6 +32,9 @@ pub struct Details {
     pub forwarded: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waveform: Option<Waveform>,
+    /// The message stands for a call that was not answered.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub missed_call: bool,
 }
 
 /// The length and loudness of a voice note. Its sender measures them, so readers decode nothing.

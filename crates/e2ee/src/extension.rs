@@ -11,6 +11,7 @@ use ourspace_protocol::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    call::{MAX_SIGNALS, Signal},
     chat::{DirectMessage, MessageId, Packet},
     details::{Details, MAX_TIMER},
     encoding,
@@ -51,6 +52,12 @@ pub struct Extension {
     /// Only between the user's devices: the sender's peer ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peer: Option<String>,
+    /// Only in an outbox.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub calls: Vec<Signal>,
+    /// Only in a connection's first packet: whether the sender takes WebRTC calls.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub webrtc: bool,
 }
 
 /// The state of a conversation that the user's devices share. Each field's greatest value counts.
@@ -121,6 +128,8 @@ impl Extension {
             .iter()
             .all(|one| one.date <= MAX_MILLIS && one.text.is_empty() && one.file.is_none())
             && self.details.iter().all(|(_, one)| one.is_valid())
+            && self.calls.len() <= MAX_SIGNALS
+            && self.calls.iter().all(Signal::is_valid)
             && self.peer.as_deref().is_none_or(is_peer)
             && self.read.iter().all(|(_, ids)| ids.len() <= MAX_READ)
             && self.conversations.iter().all(|(_, one)| is_in_range(one))

@@ -17,6 +17,8 @@
 //!
 //! Like `protocol`, this crate does no I/O. The caller seeds the [`Rng`] and supplies the time.
 
+#[doc(hidden)]
+pub mod call;
 pub mod chat;
 #[doc(hidden)]
 pub mod community;

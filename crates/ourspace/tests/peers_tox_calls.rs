@@ -68,6 +68,7 @@ fn a_second_caller_is_missed_and_blocking_ends_calls() {
         });
     }
     let [mut at_ada, mut at_bea, mut at_cem] = [&ada, &bea, &cem].map(CallSocket::open);
+    assert_eq!(at_bea.plan(&ada.account)["webrtc"], true);
     at_bea.act("call", &ada.account);
     at_ada.reports("ringing");
     at_ada.act("answer", "");

@@ -3,19 +3,20 @@
 use std::{
     io::{Read as _, Write as _},
     net::TcpListener,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use ourspace_node::hosting::ALERT_TEXT;
 
 use crate::{
+    calls::introduce,
     communities::{go_offline, join, link, post, show},
     community_private,
     hosting::{close_laptop, mirror, user_of},
     nodes::until,
     owner::{node, reads},
     schema,
-    tox::{follow_each_other, send},
+    tox::{CallSocket, follow_each_other, send},
 };
 
 struct Topic(TcpListener);
@@ -118,4 +119,21 @@ fn the_mirror_alerts_for_a_reply_in_a_private_community_and_for_no_other_post() 
     assert!(topic.0.accept().is_err());
     bob.shell.run(&["reply", question, "I do"]).ok();
     topic.gets_an_alert(200);
+}
+
+#[test]
+fn the_mirror_alerts_for_a_call_without_waiting_for_the_minute() {
+    let (topic, url) = Topic::new();
+    let mirror = mirror();
+    let [mut ann, bob] = [(); 2].map(|()| user_of(&mirror));
+    introduce(&ann, &bob);
+    ann.shell.run(&["phone", "alerts", "on", &url]).ok();
+    close_laptop(&mut ann);
+    send(&bob, &ann.account, "Are you there?");
+    topic.gets_an_alert(200);
+    let start = Instant::now();
+    let mut socket = CallSocket::open(&bob);
+    socket.describe("call", &ann.account, "offer");
+    topic.gets_an_alert(200);
+    assert!(start.elapsed() < Duration::from_secs(45));
 }

@@ -1,4 +1,6 @@
-// Captures and plays the frames of a call: 16-bit PCM and I420, each after an 8-byte header.
+// Captures and plays the frames of a Tox call: 16-bit PCM and I420, each after an 8-byte header.
+import { Devices } from "./call-devices.js";
+
 const HEADER = 8;
 const VIDEO = 2;
 /** A picture is skipped while the socket has this many bytes to send, so that audio stays on time. */
@@ -53,22 +55,8 @@ function convertedFrame({ data, width, height }) {
   return frame.buffer;
 }
 
-/** @param {MediaStream | undefined} stream */
-const stop = (stream) => stream?.getTracks().forEach((track) => track.stop());
-
-/** Plays a ring tone, if the browser allows sound, and returns the function that stops it. */
-export function ring() {
-  const context = new AudioContext();
-  const [tone, volume] = [new OscillatorNode(context, { frequency: 440 }), new GainNode(context, { gain: 0 })];
-  for (let second = 0; second < 70; second += 3) volume.gain.setTargetAtTime(0.1, second, 0.02).setTargetAtTime(0, second + 1, 0.02);
-  tone.connect(volume).connect(context.destination);
-  tone.start();
-  return () => void context.close();
-}
-
-/** The microphone, camera, speaker and screen of one call. */
-export class Media {
-  tracks = { audio: true, video: false };
+/** The devices, speaker and screen of a Tox call. */
+export class Media extends Devices {
   quality = { size: 640, fps: 20 };
   #context = new AudioContext({ latencyHint: "interactive" });
   #scaled = /** @type {CanvasRenderingContext2D} */ (
@@ -76,11 +64,8 @@ export class Media {
   );
   /** @type {AudioWorkletNode | undefined} */
   #worklet;
-  /** @type {{audio?: MediaStream, video?: MediaStream}} */
-  #streams = {};
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #timer;
-  #isClosed = false;
 
   /**
    * @param {HTMLElement} panel has a video element for the user, and a canvas for the contact
@@ -88,25 +73,14 @@ export class Media {
    * @param {() => number} backlog the bytes that wait to be sent
    */
   constructor(panel, send, backlog) {
-    this.preview = /** @type {HTMLVideoElement} */ (panel.querySelector("video"));
+    super(panel);
     this.screen = /** @type {HTMLCanvasElement} */ (panel.querySelector("canvas"));
     this.send = send;
     this.backlog = backlog;
   }
 
-  /**
-   * Opens a device. The call can end while the browser asks for permission.
-   * @param {"audio" | "video"} kind
-   * @param {MediaTrackConstraints} constraints
-   */
-  async #open(kind, constraints) {
-    const stream = await navigator.mediaDevices.getUserMedia({ [kind]: constraints });
-    stop(this.#isClosed ? stream : this.#streams[kind]);
-    return (this.#streams[kind] = stream);
-  }
-
   async openMicrophone() {
-    const stream = await this.#open("audio", { channelCount: 1, echoCancellation: true, noiseSuppression: true });
+    const stream = await super.openMicrophone();
     await this.#context.audioWorklet.addModule(new URL("./call-audio.js", import.meta.url));
     this.#worklet = new AudioWorkletNode(this.#context, "call", { outputChannelCount: [1] });
     this.#worklet.port.onmessage = ({ data }) => this.#timer && this.tracks.audio && this.send(data);
@@ -114,20 +88,7 @@ export class Media {
     // Without a sound device, Firefox never resumes.
     const timeout = new Promise((_, reject) => setTimeout(() => reject(new DOMException("", "TimeoutError")), 10_000));
     await Promise.race([this.#context.resume(), timeout]);
-  }
-
-  /** @param {boolean} isOn */
-  setMicrophone(isOn) {
-    this.tracks.audio = isOn;
-  }
-
-  /** @param {boolean} isOn */
-  async setCamera(isOn) {
-    if (isOn) {
-      this.preview.srcObject = await this.#open("video", { width: 640, height: 480, frameRate: 20 });
-      this.preview.play().catch(() => {});
-    } else stop(this.#streams.video);
-    this.tracks.video = isOn;
+    return stream;
   }
 
   /**
@@ -173,11 +134,9 @@ export class Media {
   }
 
   close() {
-    this.#isClosed = true;
+    super.close();
     clearInterval(this.#timer);
     this.#timer = undefined;
-    Object.values(this.#streams).forEach(stop);
-    this.preview.srcObject = null;
     // Assigning the size clears the last picture.
     this.screen.width = 0;
     this.#context.close();

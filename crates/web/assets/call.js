@@ -1,5 +1,7 @@
-// The call panel: it shows the node's state of the call, and sends the user's actions.
-import { Media, ring } from "./call-media.js";
+// The call panel: it shows the node's state of the call, and sends the user's actions (spec 12.8).
+import { ring } from "./call-devices.js";
+import { Media } from "./call-media.js";
+import { Connection } from "./call-webrtc.js";
 
 /**
  * @typedef {object} Call
@@ -11,29 +13,44 @@ import { Media, ring } from "./call-media.js";
  * @property {{size: number, fps: number}} quality
  * @property {string | null} outcome
  */
+/** @typedef {import("./call-webrtc.js").Session} Session */
+/** @typedef {{webrtc: boolean, ice_servers: RTCIceServer[]}} Plan */
+/** @typedef {{call?: Call | null, own?: boolean, webrtc?: Session, plan?: Plan, error?: string}} Update */
+/** @typedef {{readyState: number, bufferedAmount: number, send(data: any): void}} Socket */
 
 const BEST_SIZE = 640;
+/** @type {Plan} */
+const TOX = { webrtc: false, ice_servers: [] };
 
 document.body.insertAdjacentHTML("beforeend", await (await fetch("/messages/call")).text());
 const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const panel = find("#call");
-const title = document.title;
 
 /** The call that the panel shows. @type {Call | undefined} */
 let call;
-/** The open devices, from before the call starts to its end. @type {Media | undefined} */
+/** Its details, if it uses WebRTC. @type {Session | undefined} */
+let session;
+/** The open devices, from before the call starts to its end. @type {Media | Connection | undefined} */
 let media;
+/** The plan that is awaited before the devices are opened. @type {Promise<Plan> | undefined} */
+let preparing;
+/** The plan for the call that rings, which is fetched before it is answered. @type {Promise<Plan> | undefined} */
+let ringingPlan;
+/** @type {((plan: Plan) => void)[]} */
+const awaitingPlans = [];
 /** The message about a failed action, as a `data-when` name. */
 let problem = "";
+/** The name to show until the node reports the call. */
+let callee = "";
 let answered = 0;
 /** @type {(() => void) | undefined} */
 let stopRinging;
-/** @type {WebSocket} */
+/** @type {Socket} */
 let socket;
 
 /**
  * Sets the socket that actions and media are sent to.
- * @param {WebSocket} current
+ * @param {Socket} current
  */
 export function useSocket(current) {
   socket = current;
@@ -45,89 +62,158 @@ function send(action) {
   else receive({ error: "offline" });
 }
 
+/** Asks the node how to call a contact. @param {string} contact @returns {Promise<Plan>} */
+function plan(contact) {
+  if (!globalThis.RTCPeerConnection) return Promise.resolve(TOX);
+  return new Promise((resolve) => {
+    awaitingPlans.push(resolve);
+    send({ plan: contact });
+  });
+}
+
 function render() {
-  const state = call?.state ?? (media ? "preparing" : problem && "ended");
+  const state = call?.state ?? (media || preparing ? "preparing" : problem && "ended");
   const isActive = state === "active";
-  const shown = [state, problem, call?.outcome, media?.tracks.video && "camera"];
-  if (isActive) shown.push(call?.remote.video && "remote-video", !call?.remote.audio && "remote-muted");
-  if (isActive && media?.tracks.video && media.quality.size < BEST_SIZE) shown.push("reduced");
+  const shown = [state, problem, call?.outcome, media?.tracks.video && "camera", `their-${session?.reason}`];
+  if (isActive) shown.push(call?.remote.video && (session ? "webrtc-video" : "tox-video"), !call?.remote.audio && "remote-muted");
+  if (isActive && media instanceof Connection) shown.push(media.state);
+  if (isActive && media instanceof Media && media.tracks.video && media.quality.size < BEST_SIZE) shown.push("reduced");
   panel.hidden = !state;
   for (const element of /** @type {NodeListOf<HTMLElement>} */ (panel.querySelectorAll("[data-when]")))
     element.hidden = !element.dataset.when?.split(" ").some((name) => shown.includes(name));
-  find("#call-name").textContent = call ? call.display_name || call.contact.slice(0, 10) : find("h1").textContent;
+  find("#call-name").textContent = call ? call.display_name || call.contact.slice(0, 10) : callee;
   find("[data-do=mute]").ariaPressed = String(!media?.tracks.audio);
   find("[data-do=camera]").ariaPressed = String(Boolean(media?.tracks.video));
-  document.title = state === "ringing" ? `${find("#call-ringing").textContent} · ${title}` : title;
+  const prefix = `${find("#call-ringing").textContent} · `;
+  document.title = (state === "ringing" ? prefix : "") + document.title.replace(prefix, "");
   if (state === "ringing" || state === "calling") stopRinging ??= ring();
   else stopRinging = void stopRinging?.();
 }
 
 /**
- * Shows a system notification while the page is in the background.
+ * Shows a system notification while the page is in the background. Phones get theirs from the mirror.
  * @param {string} selector the element with its text
  */
 function notify(selector) {
-  if (document.hasFocus() || globalThis.Notification?.permission !== "granted" || navigator.userAgent.includes("Android")) return;
+  if (document.hasFocus() || globalThis.Notification?.permission !== "granted" || /Android|Mobile/.test(navigator.userAgent)) return;
   const body = find("#call-name").textContent ?? "";
   new Notification(find(selector).textContent ?? "", { body, tag: "call" }).onclick = () => focus();
 }
 
 function closeMedia() {
-  media = void media?.close();
+  media = preparing = void media?.close();
+}
+
+/** @param {RTCIceServer[]} servers */
+function connect(servers) {
+  /** @type {Connection} */
+  const connection = new Connection(panel, servers, {
+    servers: async () => (await plan(call?.contact ?? "")).ice_servers,
+    describe: (sdp) => media === connection && send({ action: "update", tracks: connection.tracks, sdp }),
+    fail: () => fail(connection),
+    render,
+  });
+  return connection;
+}
+
+/** Ends a call whose connection has failed. @param {Connection} connection */
+function fail(connection) {
+  if (media !== connection) return;
+  if (call?.state === "active") return send({ action: "hang_up", failed: true });
+  problem = "blocked";
+  closeMedia();
+  render();
 }
 
 /**
  * Opens the microphone, and the camera if possible. Without the microphone there is no call.
+ * @param {Promise<Plan>} planned
  * @param {boolean} video
  */
-async function openMedia(video) {
-  const opening = (media = new Media(
-    panel,
-    (frame) => socket.send(frame),
-    () => socket.bufferedAmount,
-  ));
-  problem = "";
+async function openMedia(planned, video) {
+  [preparing, problem] = [planned, ""];
   render();
+  const { webrtc, ice_servers: servers } = await planned;
+  if (preparing !== planned) return undefined;
+  const sendFrame = (/** @type {ArrayBuffer} */ frame) => socket.send(frame);
+  const opening = (media = webrtc ? connect(servers) : new Media(panel, sendFrame, () => socket.bufferedAmount));
   try {
     await opening.openMicrophone();
     if (video) await opening.setCamera(true).catch(() => (problem = "no-camera"));
   } catch (error) {
-    if (media !== opening) return false;
+    if (media !== opening) return undefined;
     problem = /** @type {Error} */ (error).name === "TimeoutError" ? "no-speaker" : "no-microphone";
     closeMedia();
   }
   render();
-  return media === opening;
+  return media === opening ? opening : undefined;
 }
 
 /**
  * Calls a contact.
  * @param {string} contact
+ * @param {string} name
  * @param {boolean} video
+ * @param {Promise<Plan>} [planned]
  */
-export async function place(contact, video) {
-  if (media || call?.state === "ringing") return;
-  call = undefined;
-  if (await openMedia(video)) send({ action: "call", contact, tracks: /** @type {Media | undefined} */ (media)?.tracks });
+export async function place(contact, name, video, planned) {
+  if (preparing || call?.state === "ringing") return;
+  [call, session, callee] = [undefined, undefined, name];
+  const opened = await openMedia(planned ?? plan(contact), video);
+  const sdp = opened instanceof Connection ? await opened.offer().catch(() => fail(opened)) : undefined;
+  if (opened && media === opened) send({ action: "call", contact, tracks: opened.tracks, sdp });
+}
+
+/** The connection is made only now, so the caller learns no IP address before. @param {boolean} video */
+async function answer(video) {
+  const offered = session;
+  if (preparing) return;
+  const opened = await openMedia((offered && ringingPlan) ?? Promise.resolve(TOX), video);
+  const sdp = offered && opened instanceof Connection ? await opened.apply(offered).catch(() => fail(opened)) : undefined;
+  if (opened && media === opened) send({ action: "answer", tracks: opened.tracks, sdp });
+}
+
+/** Brings the devices in line with the call. @param {Call | undefined} before */
+function follow(before) {
+  const video = Boolean(media?.tracks.video);
+  const wasCalling = Boolean(media) && before?.state === "calling";
+  if (call?.state !== before?.state && !media) problem = "";
+  if (call?.outcome === "failed" && media instanceof Connection) problem = media.obstacle;
+  if (!call || call.state === "ended" || (before && before.state !== "ended" && call.id !== before.id)) closeMedia();
+  if (call?.state === "ringing" && call.id !== before?.id && session) {
+    ringingPlan = plan(call.contact).then((plan) => ({ ...plan, webrtc: Boolean(globalThis.RTCPeerConnection) }));
+    if (session.crossed && wasCalling) answer(video);
+  } else if (call && wasCalling && session?.reason === "use_tox") place(call.contact, call.display_name, video, Promise.resolve(TOX));
+  if (call?.state !== "active") return;
+  if (before?.state !== "active") answered = Date.now();
+  const current = media;
+  if (current instanceof Media) current.start(call.quality);
+  else if (current && session)
+    current.apply(session).then(
+      (sdp) => sdp && media === current && send({ action: "update", tracks: current.tracks, sdp }),
+      () => fail(current),
+    );
 }
 
 /**
  * Handles a message from the socket.
- * @param {ArrayBuffer | {call?: Call | null, own?: boolean, error?: string}} update
+ * @param {ArrayBuffer | Update} update
  */
 export function receive(update) {
-  if (update instanceof ArrayBuffer) return media?.play(update);
+  if (update instanceof ArrayBuffer) return void (media instanceof Media && media.play(update));
+  if (update.plan) return awaitingPlans.shift()?.(update.plan);
+  // The node has started again.
+  if (update.call === null) return endLocally();
   const before = call;
   if (update.error) {
     problem = update.error === "no_call" || call?.state === "ringing" ? problem : update.error;
     if (call?.state !== "active" && call?.state !== "calling") closeMedia();
+    if (update.error === "offline") awaitingPlans.splice(0).forEach((resolve) => resolve(TOX));
   } else if (update.call && (update.own || update.call.state === "ringing" || update.call.id === before?.id)) {
     // Another tab may have answered.
     call = update.own || update.call.state !== "active" ? update.call : undefined;
-    if (!call || call.state === "ended") closeMedia();
-    if (call?.state !== before?.state && !media) problem = "";
-    if (call?.state === "active" && before?.state !== "active") answered = Date.now();
-    if (call?.state === "active") media?.start(call.quality);
+    session = update.webrtc;
+    follow(before);
   }
   render();
   if (call?.state === before?.state) return;
@@ -135,17 +221,17 @@ export function receive(update) {
   if (call?.outcome === "missed") notify("#call-missed");
 }
 
-/** Ends the call after the socket has closed. */
-export function disconnected() {
+function endLocally() {
   if (call && call.state !== "ended") receive({ call: { ...call, state: "ended", outcome: "failed" } });
 }
 
-/** @param {boolean} video */
-async function answer(video) {
-  if (!media && (await openMedia(video))) send({ action: "answer", tracks: /** @type {Media | undefined} */ (media)?.tracks });
+/** Ends the call after the socket has closed. */
+export function disconnected() {
+  endLocally();
+  if (awaitingPlans.length) receive({ error: "offline" });
 }
 
-/** @param {(media: Media) => Promise<void> | void} change */
+/** @param {(media: Media | Connection) => Promise<void> | void} change */
 async function changeTracks(change) {
   problem = "";
   await Promise.resolve(media && change(media)).catch(() => (problem = "no-camera"));
@@ -167,7 +253,7 @@ const actions = {
   close() {
     if (media) send({ action: "hang_up" });
     closeMedia();
-    [call, problem] = [undefined, ""];
+    [call, session, problem] = [undefined, undefined, ""];
     render();
   },
 };
@@ -178,7 +264,8 @@ setInterval(() => {
   find("#call-time").textContent = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }, 500);
 
-// Leaving the page would end the call, so links and forms open in a new tab, and the browser asks first.
+// Leaving the page would end the call, so links and forms open in a new tab, and the browser asks first. In the
+// browser app, the links are in a frame and the call is outside it.
 document.addEventListener("click", (event) => {
   const link = /** @type {HTMLElement} */ (event.target).closest("a");
   if (!media || !link || event.defaultPrevented || link.hasAttribute("download")) return;

@@ -16,7 +16,7 @@ const APP = new URL(".", location.href).href;
 
 /** @param {string} payload */
 async function showAlert(payload) {
-  const [, kind, ...tags] = payload.match(/^([mn])(.{12})(.{12})$/) ?? [];
+  const [, kind, ...tags] = payload.match(/^([cmn])(.{12})(.{12})$/) ?? [];
   const names = await caches
     .match("alert-names", { cacheName: "alerts" })
     .then((response) => response?.json())
@@ -26,7 +26,7 @@ async function showAlert(payload) {
   const conversation = tags[1]?.startsWith(".") ? sender : group;
   const path = kind === "n" ? "/alerts" : kind ? (conversation?.url ?? "/messages") : "/";
   const title = [sender?.name, group?.name].filter(Boolean).join(" · ");
-  const options = { body: title && (kind === "n" ? names.notification : names.message), tag: path, renotify: true };
+  const options = { body: title && ({ c: names.call, n: names.notification }[kind] ?? names.message), tag: path, renotify: true };
   await pushWorker.registration.showNotification(title || (new URLSearchParams(location.search).get("text") ?? "OurSpace"), options);
 }
 

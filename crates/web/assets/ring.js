@@ -30,6 +30,6 @@ connect();
 addEventListener("pagehide", () => socket.close(4000));
 
 document.addEventListener("click", ({ target }) => {
-  const { call: contact, video } = /** @type {HTMLElement} */ (target).dataset;
-  if (contact) load().then((call) => call.place(contact, video !== undefined));
+  const { call: contact, name = "", video } = /** @type {HTMLElement} */ (target).dataset;
+  if (contact) load().then((call) => call.place(contact, name, video !== undefined));
 });

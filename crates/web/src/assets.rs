@@ -103,6 +103,21 @@ static FILES: &[(&str, &str, &[u8])] = &[
     ("voice.js", JS, include_bytes!("../assets/voice.js")),
     ("messages.js", JS, include_bytes!("../assets/messages.js")),
     ("ring.js", JS, include_bytes!("../assets/ring.js")),
+    (
+        "ring-shell.js",
+        JS,
+        include_bytes!("../assets/ring-shell.js"),
+    ),
+    (
+        "call-devices.js",
+        JS,
+        include_bytes!("../assets/call-devices.js"),
+    ),
+    (
+        "call-webrtc.js",
+        JS,
+        include_bytes!("../assets/call-webrtc.js"),
+    ),
     ("call.js", JS, include_bytes!("../assets/call.js")),
     (
         "call-media.js",

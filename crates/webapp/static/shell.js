@@ -1,7 +1,7 @@
 // The one top-level page. It owns the worker, which a navigation would end, and shows the app in a frame.
 import { discard as discardPreview } from "./preview.js";
 import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
-import { FOLDER, find, showPage, showStart } from "./screen.js";
+import { FOLDER, PAGES, find, showPage, showStart } from "./screen.js";
 import { normalize } from "./short-link.js";
 import { DEVICE_LINK, checkBrowser, openShortLink, resumeJoin, takeLink, welcome } from "./welcome.js";
 
@@ -79,6 +79,13 @@ function offerErasure(event) {
   });
 }
 
+/** Runs the calls here, where they outlast the page that starts them. @param {Event} event */
+async function attachCalls(event) {
+  const page = /** @type {CustomEvent<Document>} */ (event).detail;
+  const script = page.querySelector("meta[name=ring]")?.getAttribute("content");
+  if (script) (await import(PAGES + script)).attach(page);
+}
+
 /** Takes the page of an alert out of the address bar. */
 function takeAlertPage() {
   const path = location.hash.slice(1).match(ALERT_PAGE)?.[0];
@@ -124,6 +131,7 @@ async function start() {
   await running;
   addEventListener("page", onPage);
   addEventListener("page", offerErasure);
+  addEventListener("page", attachCalls);
   showPage(path);
 }
 

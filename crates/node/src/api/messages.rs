@@ -66,6 +66,12 @@ impl service::Host for Node {
         self.safe_time()
     }
 
+    fn network_time(&self) -> Millis {
+        self.daemon()
+            .peer_time()
+            .unwrap_or_else(|| self.daemon().now())
+    }
+
     fn published(&self) {
         self.daemon().wake(Wake::Changed);
     }

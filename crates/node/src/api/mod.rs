@@ -10,6 +10,7 @@ mod access;
 mod alert_subjects;
 mod apps;
 mod articles;
+mod calls;
 mod chats;
 pub(crate) mod communities;
 mod composer;
@@ -86,6 +87,7 @@ mod website_urls;
 
 #[doc(hidden)]
 pub use self::{
+    calls::{CallRequest, Calls},
     communities::Communities,
     hosted_sites::{HostedPage, HostedSites},
     hosts::Hosts,

@@ -8,7 +8,7 @@ use std::{
 };
 
 use ourspace_e2ee::{
-    Key, chat,
+    Key, call, chat,
     community::{Entry as CommunityEntry, Hint},
     envelope,
 };
@@ -39,6 +39,8 @@ use crate::{people::moderation::filter::matches, sync::notices};
 
 /// How long a mirror may take to notice that a device has gone offline.
 const DISCONNECT_DELAY: Millis = 90_000;
+/// The shortest time between an alert and one for a call.
+const CALL_INTERVAL: Duration = Duration::from_secs(3);
 /// A whole mailbox.
 const MAX_NOTICES: usize = 2_000;
 
@@ -159,13 +161,22 @@ impl Listener {
             key.is_some_and(|key| envelope::find_slot(payload, &Key(*key)).is_some())
         };
         let mut direct = self.rules.senders.get(&sender).into_iter().flatten();
+        let is_call = direct.clone().any(|key| {
+            let key = key.0.as_array().map(|key| call::hint_key(&Key(*key)));
+            key.is_some_and(|key| envelope::find_slot(payload, &key).is_some())
+        });
         let group = match direct.any(has_hint) {
             true => None,
             false => Some(tag(&self.rules.groups.iter().find(|key| has_hint(key))?.0)),
         };
         let is_blocked = self.rules.mutes.contains(&(Mute::Block(sender), None));
-        let sender = Some(sender);
-        (!is_blocked).then_some(Subject::Message { sender, group })
+        (!is_blocked).then_some(match is_call {
+            true => Subject::Call(sender),
+            false => Subject::Message {
+                sender: Some(sender),
+                group,
+            },
+        })
     }
 
     fn enqueue(
@@ -181,6 +192,7 @@ impl Listener {
             let unsent = old.as_ref().filter(|old| old.event > old.attempted);
             let subject = match (unsent.map(|old| &old.subject), subject) {
                 (Some(message @ Subject::Message { .. }), Subject::Notification(_)) => message,
+                (Some(call @ Subject::Call(_)), Subject::Notification(_)) => call,
                 _ => subject,
             };
             let queued = Queued {
@@ -313,9 +325,19 @@ impl Queued {
         connected: &[String],
         now: Millis,
     ) -> Result<Step, StoreError> {
-        if u128::from(self.attempted.abs_diff(now)) < MIN_INTERVAL.max(self.retry_after).as_millis()
-        {
+        // A call cannot wait for the minute, nor for a dead connection to time out.
+        let is_urgent =
+            matches!(self.subject, Subject::Call(_)) && self.attempts_left == MAX_ATTEMPTS;
+        let interval = if is_urgent {
+            CALL_INTERVAL
+        } else {
+            MIN_INTERVAL
+        };
+        if u128::from(self.attempted.abs_diff(now)) < interval.max(self.retry_after).as_millis() {
             return Ok(Step::Wait);
+        }
+        if matches!(self.subject, Subject::Call(_)) && !is_urgent {
+            return Ok(Step::Drop);
         }
         let mut step = Step::Drop;
         for listener in listeners(private, self.user)? {
@@ -327,7 +349,7 @@ impl Queued {
                 continue;
             };
             // A connected device sends its own alert, but the connection may turn out to be dead.
-            if connected.contains(&listener.peer) {
+            if !is_urgent && connected.contains(&listener.peer) {
                 return Ok(if self.event.abs_diff(now) < DISCONNECT_DELAY {
                     Step::Wait
                 } else {

@@ -20,6 +20,7 @@ pub(crate) enum Subject {
     #[default]
     Unknown,
     Notification(Account),
+    Call(Account),
     /// A message, with the tag of its group.
     Message {
         sender: Option<Account>,
@@ -33,6 +34,7 @@ impl Subject {
         match self {
             Self::Unknown => ALERT_TEXT.to_owned(),
             Self::Notification(sender) => format!("n{}{NO_TAG}", tag(&sender.0)),
+            Self::Call(caller) => format!("c{}{NO_TAG}", tag(&caller.0)),
             Self::Message { sender, group } => format!(
                 "m{}{}",
                 sender.map_or(NO_TAG.to_owned(), |sender| tag(&sender.0)),

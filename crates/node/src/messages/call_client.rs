@@ -6,7 +6,12 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
+use ourspace_e2ee::{
+    call::{Reason, Sdp},
+    chat::MessageId,
+};
 use ourspace_protocol::{
+    account::Account,
     call::{Frame, Quality, Tracks},
     seams::{Tox, ToxCommand},
     time::Millis,
@@ -44,6 +49,62 @@ pub enum CallAction {
     },
     /// Cancels, declines or ends the call.
     HangUp,
+}
+
+/// An action, with what a WebRTC call adds to it.
+#[derive(Debug, Deserialize)]
+pub struct Instruction {
+    #[serde(flatten)]
+    pub(super) action: CallAction,
+    /// The client's offer or answer.
+    pub(crate) sdp: Option<Sdp>,
+    /// With a hang-up: whether the connection has failed.
+    #[serde(default)]
+    pub(super) failed: bool,
+}
+
+impl From<CallAction> for Instruction {
+    fn from(action: CallAction) -> Self {
+        Self {
+            action,
+            sdp: None,
+            failed: false,
+        }
+    }
+}
+
+/// What a client needs to know of a WebRTC call.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Session {
+    #[serde(skip)]
+    pub(super) id: MessageId,
+    /// The contact's device. A caller knows it from the answer.
+    #[serde(skip)]
+    pub(super) device: Option<Account>,
+    #[serde(rename = "caller")]
+    pub(super) is_caller: bool,
+    /// Whether it has taken the place of the user's own call to the same contact.
+    #[serde(rename = "crossed")]
+    pub(super) has_crossed: bool,
+    /// The number of ICE restarts, and the contact's description in this round.
+    pub(super) round: u32,
+    pub(super) sdp: Option<Sdp>,
+    /// Why the contact has ended it.
+    pub(super) reason: Option<Reason>,
+}
+
+impl Session {
+    pub(super) fn placed(id: MessageId) -> Self {
+        Self {
+            id,
+            device: None,
+            is_caller: true,
+            has_crossed: false,
+            round: 0,
+            sdp: None,
+            reason: None,
+        }
+    }
 }
 
 /// An action was refused.
@@ -95,6 +156,9 @@ pub struct CallView {
     /// The client that placed or answered it.
     #[serde(skip)]
     pub(super) client: Option<u64>,
+    /// Absent in a Tox call.
+    #[serde(skip)]
+    pub(crate) session: Option<Session>,
 }
 
 /// A client that can place and answer calls. Its call ends when its [`CallFrames`] are dropped.

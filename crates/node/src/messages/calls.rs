@@ -1,8 +1,11 @@
-//! Call signalling. There is one call at a time; a second caller is declined and recorded as missed.
+//! The state of calls, and their signaling over Tox. There is one call at a time; a second caller is declined and
+//! recorded as missed.
+
+mod webrtc;
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use ourspace_e2ee::chat::Packet;
+use ourspace_e2ee::chat::{MessageId, Packet};
 use ourspace_protocol::{
     call::{Quality, Tracks},
     seams::{CallCommand, CallEvent, ToxCommand},
@@ -12,12 +15,14 @@ use ourspace_protocol::{
 use ourspace_store::{CallOutcome, CallRecord, Delivery, MessageBody, StoreError, StoredMessage};
 
 use super::{
-    call_client::{CallAction, CallClient, CallError, CallState, CallView, MediaRoute},
+    call_client::{
+        CallAction, CallClient, CallError, CallState, CallView, Instruction, MediaRoute,
+    },
     history,
     link::Link,
     outbox::Here,
 };
-use crate::home::Home;
+use crate::{home::Home, publishing::attach::rng};
 
 const RING_TIMEOUT: Millis = 60_000;
 
@@ -31,8 +36,18 @@ pub(super) struct Calls {
     tracks: Tracks,
     outgoing: bool,
     answered: Option<Millis>,
-    /// The calls that have yet to be stored, and whether each was outgoing.
-    ended: Vec<(Peer, bool, CallRecord)>,
+    ended: Vec<Ended>,
+    pub(super) signals: webrtc::Signals,
+    pub(super) is_tor_only: bool,
+}
+
+/// A call that has yet to be stored.
+struct Ended {
+    peer: Peer,
+    /// The ID of a WebRTC call, which its record takes.
+    id: Option<MessageId>,
+    is_outgoing: bool,
+    record: CallRecord,
 }
 
 impl Calls {
@@ -59,6 +74,7 @@ impl Calls {
             quality,
             outcome: None,
             client: None,
+            session: None,
         });
     }
 
@@ -76,20 +92,30 @@ impl Calls {
     /// Ends the call. The outcomes apply if it is calling, ringing or active.
     fn end(&mut self, link: &Link, [calling, ringing, active]: [CallOutcome; 3], now: Millis) {
         self.send(link, CallCommand::HangUp);
-        let Some(view) = &mut self.view else { return };
-        let outcome = match view.state {
+        let outcome = match self.state() {
             CallState::Calling => calling,
             CallState::Ringing => ringing,
             CallState::Active => active,
             CallState::Ended => return,
         };
+        self.signal_end(outcome, now);
+        let Some(view) = &mut self.view else { return };
         (view.state, view.outcome) = (CallState::Ended, Some(outcome));
         (self.keys, self.client) = (BTreeSet::new(), None);
         let seconds = self
             .answered
             .map_or(0, |start| now.saturating_sub(start) / 1_000) as u32;
-        self.ended
-            .push((view.contact, self.outgoing, CallRecord { outcome, seconds }));
+        self.ended.push(Ended {
+            peer: view.contact,
+            id: view.session.as_ref().map(|session| session.id),
+            is_outgoing: self.outgoing,
+            record: CallRecord { outcome, seconds },
+        });
+    }
+
+    pub(super) fn fail(&mut self, link: &Link, now: Millis) {
+        use CallOutcome::{Failed, Missed};
+        self.end(link, [Failed, Missed, Failed], now);
     }
 
     pub(super) fn hang_up(&mut self, link: &Link, now: Millis) {
@@ -109,13 +135,26 @@ impl Calls {
         link: &Link,
         here: Here,
         client: CallClient,
-        action: CallAction,
+        Instruction {
+            action,
+            sdp,
+            failed,
+        }: Instruction,
     ) -> Result<(), CallError> {
         let owns = self
             .client
             .as_ref()
             .is_some_and(|owner| owner.id == client.id);
         match (action, self.state()) {
+            (CallAction::Call { contact, tracks }, CallState::Ended) if let Some(sdp) = sdp => {
+                let to = contact
+                    .account()
+                    .filter(|to| *to != here.own && !self.is_tor_only);
+                let (to, mut rng) = to.zip(rng().ok()).ok_or(CallError::Offline)?;
+                self.offer(to, MessageId(rng.bytes()), sdp, here.now);
+                self.attach(client, tracks);
+                self.signal_state(here.now);
+            }
             (CallAction::Call { contact, tracks }, CallState::Ended) => {
                 let keys = link
                     .connections
@@ -130,6 +169,9 @@ impl Calls {
                 self.send(link, CallCommand::Invite(tracks));
             }
             (CallAction::Call { .. }, _) => return Err(CallError::Busy),
+            (CallAction::Answer { tracks }, CallState::Ringing) if self.session().is_some() => {
+                self.answer(client, tracks, sdp, here.now);
+            }
             (CallAction::Answer { tracks }, CallState::Ringing) => {
                 self.attach(client, tracks);
                 self.send(link, CallCommand::Answer(tracks));
@@ -137,11 +179,14 @@ impl Calls {
                 self.update(|view| view.state = CallState::Active);
             }
             (CallAction::Update { tracks }, state) if owns => {
+                sdp.map_or(Ok(()), |sdp| self.describe(sdp))?;
                 self.tracks = tracks;
+                self.signal_state(here.now);
                 if state == CallState::Active {
                     self.send(link, CallCommand::Update(tracks));
                 }
             }
+            (CallAction::HangUp, _) if failed && owns => self.fail(link, here.now),
             (CallAction::HangUp, state) if state != CallState::Ended => {
                 self.hang_up(link, here.now)
             }
@@ -199,8 +244,12 @@ impl Calls {
             outcome: CallOutcome::Missed,
             seconds: 0,
         };
-        self.ended
-            .extend(caller.map(|caller| (caller, false, missed)));
+        self.ended.extend(caller.map(|peer| Ended {
+            peer,
+            id: None,
+            is_outgoing: false,
+            record: missed,
+        }));
     }
 
     pub(super) fn handled_elsewhere(&mut self, link: &Link, key: ToxKey, now: Millis) {
@@ -214,7 +263,7 @@ impl Calls {
         }
     }
 
-    /// Drops devices from the call, which fails with the last one.
+    /// Drops devices from a Tox call, which fails with the last one.
     pub(super) fn retain(
         &mut self,
         link: &Link,
@@ -223,15 +272,8 @@ impl Calls {
     ) {
         match self.keys.iter().any(&is_connected) {
             true => self.keys.retain(is_connected),
-            false => self.end(
-                link,
-                [
-                    CallOutcome::Failed,
-                    CallOutcome::Missed,
-                    CallOutcome::Failed,
-                ],
-                now,
-            ),
+            false if self.session().is_none() => self.fail(link, now),
+            false => {}
         }
     }
 
@@ -253,6 +295,7 @@ impl Calls {
                 now,
             );
         }
+        self.run_signal_timers(link, now);
     }
 
     pub(super) fn is_busy(&self) -> bool {
@@ -263,7 +306,7 @@ impl Calls {
         let client = self
             .client
             .clone()
-            .filter(|_| self.state() == CallState::Active)?;
+            .filter(|_| self.state() == CallState::Active && self.session().is_none())?;
         Some(MediaRoute {
             client,
             tox: Arc::downgrade(link.tox.as_ref()?),
@@ -273,28 +316,34 @@ impl Calls {
     /// Adds the calls that have ended to their conversations, and returns whether there were any.
     pub(super) fn record(&mut self, home: &Home, now: Millis) -> Result<bool, StoreError> {
         let ended = std::mem::take(&mut self.ended);
-        for (peer, outgoing, call) in &ended {
-            let text = match call.outcome {
-                CallOutcome::Missed => "Missed call",
+        for one in &ended {
+            let text = match one.record.outcome {
+                CallOutcome::Missed => history::MISSED_CALL,
                 CallOutcome::Completed => "Call",
                 CallOutcome::Declined => "Declined call",
                 CallOutcome::Unanswered => "Unanswered call",
                 CallOutcome::Failed => "Interrupted call",
                 CallOutcome::Elsewhere => "Call handled on another device",
             };
+            // A callee who was offline learns of the call from its record.
+            let is_sent = one.id.is_some() && one.record.outcome == CallOutcome::Unanswered;
             home.store().write(|writer| {
-                let new = history::next(
-                    writer.private(),
-                    *peer,
-                    text.to_owned(),
-                    MessageBody::Call(*call),
-                    now,
-                )?;
-                writer.private().put_message(&StoredMessage {
-                    outgoing: *outgoing,
-                    via_tox: true,
-                    status: Delivery::Delivered,
+                let private = writer.private();
+                let body = MessageBody::Call(one.record);
+                let new = history::next(private, one.peer, text.to_owned(), body, now)?;
+                let number = private.put_message(&StoredMessage {
+                    id: one.id.unwrap_or(new.id),
+                    outgoing: one.is_outgoing,
+                    via_tox: one.id.is_none(),
+                    status: if is_sent {
+                        Delivery::Waiting
+                    } else {
+                        Delivery::Delivered
+                    },
                     ..new
+                })?;
+                number.filter(|_| is_sent).map_or(Ok(()), |number| {
+                    private.queue_message(one.peer, number, now)
                 })
             })?;
         }

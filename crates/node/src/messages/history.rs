@@ -12,7 +12,8 @@ use ourspace_protocol::{
     tox::{Peer, ToxKey},
 };
 use ourspace_store::{
-    ContactState, Delivery, MessageBody, Private, StoreError, StoredMessage, Writer,
+    CallOutcome, CallRecord, ContactState, Delivery, MessageBody, Private, StoreError,
+    StoredMessage, Writer,
 };
 
 use super::{
@@ -33,6 +34,9 @@ use crate::{
 pub(super) const MAX_AHEAD: Millis = 5 * 60 * 1000;
 /// The last date that is accepted. It leaves room for the answers.
 pub(super) const MAX_DATE: Millis = MAX_MILLIS - (1 << 32);
+
+/// The text of a missed call, which is all that releases without WebRTC calls show of one.
+pub(super) const MISSED_CALL: &str = "Missed call";
 
 /// An account and one of its devices.
 pub(super) type Device = (Account, Account);
@@ -212,6 +216,18 @@ pub(super) fn pack(
     batch: &mut Batch,
     more: &mut Extension,
 ) -> Result<(), StoreError> {
+    if let MessageBody::Call(_) = message.body {
+        let text = MISSED_CALL.to_owned();
+        batch
+            .messages
+            .extend(direct(own, message).map(|one| DirectMessage { text, ..one }));
+        let details = Details {
+            missed_call: true,
+            ..Details::default()
+        };
+        more.details.push((message.id, details));
+        return Ok(());
+    }
     let list = if message.text.is_empty() {
         &mut more.events
     } else {
@@ -275,6 +291,15 @@ pub(super) fn accept(
     )?
     else {
         return Ok(false);
+    };
+    let is_call = details.is_some_and(|one| one.missed_call) && !outgoing && !is_event;
+    let missed = CallRecord {
+        outcome: CallOutcome::Missed,
+        seconds: 0,
+    };
+    let (text, body) = match body {
+        MessageBody::Text if is_call => (MISSED_CALL.to_owned(), MessageBody::Call(missed)),
+        body => (text, body),
     };
     let message = StoredMessage {
         number: 0,

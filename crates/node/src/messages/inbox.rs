@@ -2,6 +2,7 @@
 
 use ourspace_e2ee::{
     Invalid, Type,
+    call::Signal,
     chat::{self, Batch},
     device::ToxDevice,
     envelope,
@@ -20,8 +21,10 @@ use crate::{
 /// The most carriers of one transaction.
 const BATCH: usize = 256;
 
-/// Processes the carriers that have arrived, and returns whether there were any.
-pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
+type Signals = Vec<(history::Device, Signal)>;
+
+/// Processes the carriers that have arrived, and returns whether there were any. Adds contacts' call signals to `signals`.
+pub(super) fn read(home: &Home, here: Here, signals: &mut Signals) -> Result<bool, MessageError> {
     let mut any = false;
     while !home
         .store()
@@ -56,7 +59,7 @@ pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
                     private.set_state(
                         id,
                         Some(
-                            carrier(writer, here, &keys, id, &payload)?
+                            carrier(writer, here, &keys, id, &payload, signals)?
                                 .unwrap_or(CarrierState::Invalid),
                         ),
                     )?;
@@ -71,7 +74,14 @@ pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
 /// The new state of a carrier, or the reason to drop it.
 type Outcome = Result<Result<CarrierState, Invalid>, MessageError>;
 
-fn carrier(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: &[u8]) -> Outcome {
+fn carrier(
+    writer: &Writer<'_>,
+    here: Here,
+    keys: &Prekeys,
+    id: PostId,
+    payload: &[u8],
+    signals: &mut Signals,
+) -> Outcome {
     let private = writer.private();
     let account = id.0;
     if Type::of(payload) == Some(Type::ToxDevice) {
@@ -90,10 +100,17 @@ fn carrier(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload:
         private.put_acks(id, &[])?;
         return Ok(has_new.map(|_| CarrierState::Done));
     }
-    outbox(writer, here, keys, id, payload)
+    outbox(writer, here, keys, id, payload, signals)
 }
 
-fn outbox(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: &[u8]) -> Outcome {
+fn outbox(
+    writer: &Writer<'_>,
+    here: Here,
+    keys: &Prekeys,
+    id: PostId,
+    payload: &[u8],
+    signals: &mut Signals,
+) -> Outcome {
     let private = writer.private();
     let account = id.0;
     let mut pairs = [
@@ -126,6 +143,9 @@ fn outbox(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: 
                 writer, here.own, here.now, sender, &batch, &more, false,
             )?),
             false => is_early |= batch != Batch::default() || !more.events.is_empty(),
+        }
+        if !more.calls.is_empty() && here.may_call(private, account)? {
+            signals.extend(more.calls.into_iter().map(|signal| (sender, signal)));
         }
         for update in &more.groups {
             is_early |= exchange::receive(writer, here, sender, update, false)?.is_early;

@@ -51,6 +51,8 @@ pub(super) struct Connection {
     pub(super) is_typing: bool,
     /// The account that its last packet named.
     pub(super) account: Option<Account>,
+    /// Whether it takes WebRTC calls.
+    pub(super) has_webrtc: bool,
     /// When the user stops counting as typing to this device.
     typing_until: Option<Millis>,
     /// Whether it has been asked for the entries of the groups as they are now.
@@ -110,8 +112,22 @@ impl Link {
     /// Names the user's account to an OurSpace device, which needs that for files and calls.
     pub(super) fn greet(&self, key: ToxKey, own: Account) {
         if self.devices(key).next().is_some() {
-            self.send_packet(key, &Packet::new(own));
+            let more = Extension {
+                webrtc: true,
+                ..Extension::default()
+            };
+            self.send_batch(key, own, Batch::default(), more);
         }
+    }
+
+    /// The connected contacts of whose connected devices none takes WebRTC calls.
+    pub(super) fn tox_callees(&self) -> BTreeSet<Peer> {
+        let peers = |has_webrtc| {
+            let all = self.connections.iter();
+            let matching = all.filter(move |(_, one)| one.has_webrtc == has_webrtc);
+            BTreeSet::from_iter(matching.filter_map(|(key, _)| self.peer_of(*key)))
+        };
+        &peers(false) - &peers(true)
     }
 
     /// The peer behind a connection: an account that it has named and that has published its key,

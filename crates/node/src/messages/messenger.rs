@@ -5,7 +5,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError, mpsc},
 };
 
-use ourspace_platform::{SYSTEM, System};
+use ourspace_platform::{SYSTEM, System, task::block_on};
 use ourspace_protocol::{
     call::Frame,
     seams::ToxEvent,
@@ -13,9 +13,9 @@ use ourspace_protocol::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, oneshot, watch};
 
-use super::call_client::{CallAction, CallClient, CallError, CallView, MediaRoute};
+use super::call_client::{CallAction, CallClient, CallError, CallView, Instruction, MediaRoute};
 use crate::{
     home::{Home, changes::Watcher},
     identity::{IdentityError, device_key_of},
@@ -91,7 +91,11 @@ pub(crate) enum Input {
     /// Anything in the store may have changed.
     Committed,
     Typing(Peer),
-    Call(CallClient, CallAction, mpsc::Sender<Result<(), CallError>>),
+    Call(
+        CallClient,
+        Instruction,
+        oneshot::Sender<Result<(), CallError>>,
+    ),
     Stop,
 }
 
@@ -108,6 +112,7 @@ pub struct Messenger {
     status: Mutex<ChatStatus>,
     changes: watch::Sender<()>,
     media: Mutex<Option<MediaRoute>>,
+    tox_callees: Mutex<BTreeSet<Peer>>,
     has_stopped: watch::Sender<bool>,
 }
 
@@ -125,6 +130,7 @@ impl Messenger {
                 status,
                 changes,
                 media: Mutex::default(),
+                tox_callees: Mutex::default(),
                 has_stopped: watch::Sender::new(false),
             },
             Inputs(receiver),
@@ -176,12 +182,27 @@ impl Messenger {
     /// # Errors
     /// [`CallError`]; nothing has changed then.
     pub fn control_call(&self, client: &CallClient, action: CallAction) -> Result<(), CallError> {
-        let (reply, result) = mpsc::channel();
+        block_on(self.instruct(client, action.into()))
+    }
+
+    pub(crate) async fn instruct(
+        &self,
+        client: &CallClient,
+        instruction: Instruction,
+    ) -> Result<(), CallError> {
+        let (reply, result) = oneshot::channel();
         drop(
             self.sender()
-                .send(Input::Call(client.clone(), action, reply)),
+                .send(Input::Call(client.clone(), instruction, reply)),
         );
-        result.recv().unwrap_or(Err(CallError::Offline))
+        result.await.unwrap_or(Err(CallError::Offline))
+    }
+
+    /// The contacts who are connected over Tox, and only with devices that take no WebRTC calls.
+    pub(crate) fn tox_callees(&self) -> MutexGuard<'_, BTreeSet<Peer>> {
+        self.tox_callees
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Declines or ends the current call, whichever client has it.

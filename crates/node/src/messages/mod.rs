@@ -14,7 +14,7 @@
 //! files      puts the files of messages into the store, and reads them
 //! uploads    sends them over Tox
 //! downloads  receives them over Tox
-//! calls      call signalling; `call_client` is its interface
+//! calls      call signaling, for Tox and WebRTC; `call_client` is its interface
 //! service    the daemon's loop around all of these
 //! messenger  the handle to that loop
 //! ```
@@ -28,7 +28,7 @@
 //! `people::friends::prekeys` rotates and erases the secrets that open the outbox's envelopes.
 //! Presence exists only in the daemon, and commands ask for it on the control socket.
 //!
-//! The same thread runs file transfers and call signaling. A call's frames bypass it: they go from
+//! The same thread runs file transfers and call signaling. A Tox call's frames bypass it: they go from
 //! the page's WebSocket (`web::api::call`) through `Messenger` to the Tox helper process, which
 //! encodes them.
 
@@ -57,6 +57,8 @@ pub(crate) mod view;
 mod view_details;
 pub(crate) mod waiting;
 
+#[doc(hidden)]
+pub use call_client::Instruction;
 pub use call_client::{CallAction, CallClient, CallError, CallFrames, CallState, CallView};
 pub use error::{ChatError, MessageError};
 pub use files::OpenFile;

@@ -31,6 +31,7 @@ use crate::{
     people::friends::{prekeys::Prekeys, session},
     publishing::attach,
 };
+pub(super) use plan::Outgoing;
 use plan::Plan;
 pub(super) use queue_cache::QueueCache;
 
@@ -64,6 +65,7 @@ pub(super) fn publish(
     here: Here,
     clock: Millis,
     connected: &BTreeSet<Account>,
+    signals: &[Outgoing],
     known: Option<(u64, QueueCache)>,
 ) -> Result<Outcome, MessageError> {
     let commits = home.changes().commits();
@@ -71,7 +73,7 @@ pub(super) fn publish(
         .filter(|(edits, _)| *edits == home.changes().edits())
         .unwrap_or_default();
     let reader = home.store().read()?;
-    let mut plan = Plan::new(reader.private()?, here, clock, connected, queues)?;
+    let mut plan = Plan::new(reader.private()?, here, clock, connected, signals, queues)?;
     let has_published = plan.fingerprint != reader.setting(PUBLISHED)?.flatten()
         || reader.setting::<Millis>(WITHDRAW)?.is_some();
     drop(reader);
@@ -85,6 +87,7 @@ pub(super) fn publish(
                         here,
                         clock,
                         connected,
+                        signals,
                         QueueCache::default(),
                     )?;
                 }

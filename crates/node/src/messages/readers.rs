@@ -78,6 +78,20 @@ impl Here {
         Ok(devices)
     }
 
+    /// Whether WebRTC calls are exchanged with an account: a contact that has a device with a prekey.
+    pub(super) fn may_call(
+        self,
+        private: Private<'_>,
+        account: Account,
+    ) -> Result<bool, StoreError> {
+        Ok(account != self.own
+            && self.talks_to(private, account)?
+            && self
+                .readers(private, account)?
+                .iter()
+                .any(|one| one.prekey.is_some()))
+    }
+
     /// Whether direct messages are exchanged with an account.
     pub(super) fn talks_to(
         self,

@@ -1,5 +1,6 @@
 //! The daemon's message loop: it handles the Tox client's events, and sends what is queued.
 
+mod calls;
 mod events;
 mod publishing;
 mod sleep;
@@ -50,6 +51,8 @@ pub(crate) trait Host: Sync {
     fn now(&self) -> Millis;
     /// The time for what is signed without the user.
     fn signing_time(&self) -> Millis;
+    /// The time by the peers' clocks, as far as it is known.
+    fn network_time(&self) -> Millis;
     /// Reports that the feed or the follows have changed.
     fn published(&self);
     /// Reports a change to the number of unread conversations.
@@ -153,8 +156,10 @@ pub(crate) async fn run(
         messenger,
         link,
     };
+    service.calls.is_tor_only = home.is_tor_only()?;
     service.serve(inputs).await;
     (service.here.now, service.due) = (host.now(), Schedule::default());
+    service.calls.fail(&service.link, service.here.now);
     service.disconnect(|_| false);
     *messenger.media() = None;
     log(service
@@ -214,7 +219,7 @@ impl Service<'_> {
                 Input::Stop => return false,
                 Input::Changed => self.due.next_files = 0,
                 Input::Call(client, action, reply) => {
-                    let result = self.calls.act(&self.link, self.here, client, action);
+                    let result = self.instruct(client, action);
                     log(self.sync_call());
                     self.report();
                     reply.send(result).unwrap_or(());
@@ -277,7 +282,10 @@ impl Service<'_> {
             }
             outbox::backfill(home, here)?;
         }
-        if inbox::read(home, here)? {
+        let mut signals = Vec::new();
+        let has_read = inbox::read(home, here, &mut signals);
+        self.receive_signals(signals)?;
+        if has_read? {
             (self.due.next_files, self.due.last_input.0) = (0, here.now);
             self.changed();
         }
@@ -407,23 +415,6 @@ impl Service<'_> {
         Ok(())
     }
 
-    fn sync_call(&mut self) -> Result<(), MessageError> {
-        self.calls.expire(&self.link, self.here.now);
-        *self.messenger.media() = self.calls.route(&self.link);
-        if self.calls.record(self.home, self.here.now)? {
-            self.changed();
-        }
-        if let Some(call) = self
-            .calls
-            .view
-            .as_mut()
-            .filter(|call| call.outcome.is_none() && call.display_name.is_empty())
-        {
-            call.display_name = view::name(&self.home.store().read()?, call.contact)?;
-        }
-        Ok(())
-    }
-
     fn report(&mut self) {
         if self.here.now >= self.due.next_progress {
             self.due.next_progress = self.here.now + PROGRESS_INTERVAL;
@@ -432,6 +423,7 @@ impl Service<'_> {
                 .map(|(id, bytes)| (view::id_text(id), bytes))
                 .collect();
         }
+        *self.messenger.tox_callees() = self.link.tox_callees();
         let transfers = self.progress.clone();
         let call = self.calls.view.clone();
         self.messenger.set_status(&ChatStatus {

@@ -2,12 +2,13 @@
 
 use super::*;
 use crate::{
+    calls::introduce,
     chats,
     hosting::{code, user_of},
     links,
     messages::without_tox,
     owner::{self, Phrases, beside, follow_of},
-    tox::send,
+    tox::{self, send},
 };
 
 /// The owner creates a group, everyone writes, and the last member is removed.
@@ -79,7 +80,7 @@ fn a_released_member_stays_through_a_handover_and_gets_disappearing_and_edited_m
             "message",
             "edit",
             id,
-            &crate::tox::conversation(&bea, id, "id")[0],
+            &tox::conversation(&bea, id, "id")[0],
             "one",
         ])
         .ok();
@@ -189,4 +190,34 @@ fn a_released_mirror_keeps_website_settings_and_after_its_upgrade_every_users_fe
     old.dial(&mirror);
     old.post(&["Still hosted"]);
     old.shell.run(&["host", "wait"]).ok();
+}
+
+#[test]
+fn calls_with_a_release_go_over_tox_and_one_that_it_misses_shows_as_text() {
+    let network = tox::Network::start();
+    let ada = network.node("Ada");
+    let mut old = network.node_of(released());
+    introduce(&ada, &old);
+    tox::online(&[&ada, &old]);
+    let mut sockets = [&ada, &old].map(tox::CallSocket::open);
+    until("the choice of Tox", || {
+        sockets[0].plan(&old.account)["webrtc"] == false
+    });
+    for (caller, callee) in [(0, &old), (1, &ada)] {
+        sockets[caller].act("call", &callee.account);
+        sockets[1 - caller].reports("ringing");
+        sockets[1 - caller].act("answer", "");
+        sockets[caller].reports("active");
+        sockets[caller].act("hang_up", "");
+        sockets[1 - caller].reports("completed");
+    }
+    old.stop();
+    sockets[0].describe("call", &old.account, "offer");
+    sockets[0].act("hang_up", "");
+    sockets[0].reports("unanswered");
+    old.start();
+    old.dial(&ada);
+    until("the missed call", || {
+        tox::last(&old, &ada.account)["text"] == "Missed call"
+    });
 }

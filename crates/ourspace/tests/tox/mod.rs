@@ -27,8 +27,12 @@ impl Network {
 
     /// A node on this network, with a display name.
     pub(crate) fn node(&self, name: &str) -> Node {
-        let mut shell = Shell::new();
+        let shell = Shell::new();
         shell.run(&["profile", "--name", name]).ok();
+        self.node_of(shell)
+    }
+
+    pub(crate) fn node_of(&self, mut shell: Shell) -> Node {
         shell.run_options = vec![format!("--tox-node={}", self.0.address())];
         Node::of(shell)
     }
@@ -205,9 +209,30 @@ impl CallSocket {
         self.0.send(Message::text(action.to_string())).unwrap();
     }
 
+    /// The same with the session description of a WebRTC call.
+    pub(crate) fn describe(&mut self, action: &str, contact: &str, sdp: &str) {
+        let tracks = serde_json::json!({ "audio": true, "video": false });
+        let action = serde_json::json!({ "action": action, "contact": contact, "tracks": tracks, "sdp": sdp });
+        self.0.send(Message::text(action.to_string())).unwrap();
+    }
+
+    /// How the node would call a contact.
+    pub(crate) fn plan(&mut self, contact: &str) -> Value {
+        let request = serde_json::json!({ "plan": contact });
+        self.0.send(Message::text(request.to_string())).unwrap();
+        self.reports("ice_servers")["plan"].take()
+    }
+
     /// Reads up to the first update that contains a text.
-    pub(crate) fn reports(&mut self, text: &str) {
-        while !matches!(self.0.read().unwrap(), Message::Text(update) if update.contains(text)) {}
+    pub(crate) fn reports(&mut self, text: &str) -> Value {
+        loop {
+            match self.0.read().unwrap() {
+                Message::Text(update) if update.contains(text) => {
+                    return serde_json::from_str(&update).unwrap();
+                }
+                _ => {}
+            }
+        }
     }
 }
 

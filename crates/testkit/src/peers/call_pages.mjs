@@ -1,4 +1,4 @@
-// Opens the web app in Chromium with a fake microphone and camera, and measures what its calls play.
+// Opens the web app in Chromium with a fake microphone and camera, and measures what its Tox calls play.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -22,6 +22,8 @@ function writeTone() {
 
 // Runs in the page. It notes each tone at the microphone and at the speaker, and counts frames.
 function probe() {
+  // Without WebRTC, the app calls over Tox.
+  delete window.RTCPeerConnection;
   const seen = (window.seen = { microphone: [], speaker: [], sent: [0, 0], received: [0, 0], drawn: 0 });
   const connect = AudioNode.prototype.connect;
   function listen(node, tones) {

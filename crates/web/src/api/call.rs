@@ -18,8 +18,11 @@ use futures::{
     SinkExt as _, StreamExt as _,
     stream::{SplitSink, SplitStream},
 };
-use ourspace_node::messages::{CallClient, CallError, CallFrames, Messenger};
-use ourspace_platform::task::spawn_blocking;
+use ourspace_node::{
+    api::{CallRequest, Node},
+    messages::{CallClient, CallFrames, Messenger},
+};
+use ourspace_platform::task::offload;
 use ourspace_protocol::call::{Frame, MAX_FRAME};
 use serde_json::{Value, json};
 use tokio::{
@@ -68,7 +71,7 @@ pub(super) async fn socket(
 async fn run(socket: WebSocket, app: &Arc<AppState>, is_valid: impl Fn() -> bool) {
     let (mut output, input) = socket.split();
     let (client, frames) = CallClient::new();
-    let (report, errors) = mpsc::channel(4);
+    let (report, replies) = mpsc::channel(4);
     let revoked = async {
         while is_valid() {
             sleep(TOKEN_INTERVAL).await;
@@ -78,7 +81,7 @@ async fn run(socket: WebSocket, app: &Arc<AppState>, is_valid: impl Fn() -> bool
     let (code, reason) = match messenger {
         Some(messenger) => tokio::select! {
             close = read(input, app, messenger, &client, report) => close,
-            _ = write(&mut output, messenger, &client, frames, errors) => GONE,
+            _ = write(&mut output, &app.node, messenger, &client, frames, replies) => GONE,
             () = messenger.stopped() => GONE,
             () = revoked => (close_code::POLICY, "the API token or login was revoked"),
         },
@@ -97,7 +100,7 @@ async fn read(
     app: &Arc<AppState>,
     messenger: &Messenger,
     client: &CallClient,
-    report: mpsc::Sender<CallError>,
+    report: mpsc::Sender<Value>,
 ) -> Close {
     loop {
         match input.next().await {
@@ -106,20 +109,14 @@ async fn read(
                 None => return (close_code::INVALID, "malformed audio or video frame"),
             },
             Some(Ok(Message::Text(text))) => {
-                let Ok(action) = serde_json::from_str(&text) else {
+                let Some(request) = CallRequest::parse(text.as_bytes()) else {
                     return (close_code::INVALID, "malformed action");
                 };
                 let app = Arc::clone(app);
                 let client = client.clone();
-                let control = move || {
-                    app.node
-                        .daemon()
-                        .messenger()?
-                        .control_call(&client, action)
-                        .err()
-                };
-                if let Ok(Some(error)) = spawn_blocking(control).await {
-                    report.send(error).await.unwrap_or(());
+                let reply = async move { app.node.calls().request(&client, request).await };
+                if let Ok(Some(reply)) = offload(reply).await {
+                    report.send(reply).await.unwrap_or(());
                 }
             }
             Some(Ok(Message::Ping(_) | Message::Pong(_))) => {}
@@ -131,10 +128,11 @@ async fn read(
 
 async fn write(
     output: &mut SplitSink<WebSocket, Message>,
+    node: &Node,
     messenger: &Messenger,
     client: &CallClient,
     mut frames: CallFrames,
-    mut errors: mpsc::Receiver<CallError>,
+    mut replies: mpsc::Receiver<Value>,
 ) -> Result<(), axum::Error> {
     let mut changes = messenger.subscribe();
     let mut last = Value::Null;
@@ -143,14 +141,13 @@ async fn write(
         let message = tokio::select! {
             biased;
             Ok(()) = changes.changed() => {
-                let call = messenger.status().call;
-                let state = json!({ "own": call.as_ref().is_some_and(|call| client.owns(call)), "call": call });
+                let state = node.calls().state(client);
                 if std::mem::replace(&mut last, state) == last {
                     continue;
                 }
                 Message::text(last.to_string())
             }
-            Some(error) = errors.recv() => Message::text(json!({ "error": error, "detail": error.to_string() }).to_string()),
+            Some(reply) = replies.recv() => Message::text(reply.to_string()),
             Some(frame) = frames.next() => Message::binary(frame.to_bytes()),
         };
         output.send(message).await?;

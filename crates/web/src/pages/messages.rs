@@ -35,7 +35,6 @@ pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route("/messages", get(Blocking(list)).post(Blocking(add)))
         .route("/messages/explained", post(Blocking(explained)))
-        .route("/messages/call", get(Blocking(call_panel)))
         .route("/messages/{peer}/typing", post(Blocking(typing)))
         .route("/messages/{peer}/delete", post(Blocking(delete)))
         .route("/messages/{peer}/remove", post(Blocking(remove)))
@@ -371,19 +370,6 @@ fn delete(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fiel
 fn remove(request: &PageRequest, Path(id): Path<String>) -> PageResult {
     request.node().remove_contact(peer(&id)?)?;
     Ok(go("/messages"))
-}
-
-#[derive(Template)]
-#[template(path = "call.html")]
-struct CallPanel {
-    words: Locale,
-}
-
-/// The panel that a page loads for its first call.
-fn call_panel(request: &PageRequest) -> PageResult {
-    html(&CallPanel {
-        words: request.words,
-    })
 }
 
 fn explained(request: &PageRequest) -> PageResult {

@@ -15,6 +15,7 @@ pub(crate) mod beginning;
 mod blocking;
 mod bookmarks;
 mod bubbles;
+mod calls;
 mod catch_up;
 mod chains;
 mod chat;
@@ -163,6 +164,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(friends_and_groups())
         .merge(
             messages::router()
+                .merge(calls::router())
                 .merge(message_files::router())
                 .merge(recipients::router()),
         )

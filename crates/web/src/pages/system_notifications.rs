@@ -71,6 +71,7 @@ struct Names {
     /// The texts below the name.
     message: String,
     notification: String,
+    call: String,
     tags: BTreeMap<String, Named>,
 }
 
@@ -94,6 +95,7 @@ pub(super) fn names(request: &PageRequest) -> PageResult {
     let mut names = Names {
         message: request.words.t("push-message"),
         notification: request.words.t("push-notification"),
+        call: request.words.t("call-ringing"),
         tags: BTreeMap::new(),
     };
     for (peer, name) in peers {

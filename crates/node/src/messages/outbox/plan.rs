@@ -8,6 +8,7 @@ use std::{
 };
 
 use ourspace_e2ee::{
+    call::Signal,
     chat::{Batch, MessageId, SMALL_FILE},
     extension::Extension,
     file::encrypted_size,
@@ -32,6 +33,8 @@ const TOX_TIMEOUT: Millis = 2_000;
 /// The limits of the whole outbox. Sets of readers take turns within them.
 const MAX_BYTES: usize = 512 * 1024;
 const MAX_CHANNELS: usize = 100;
+/// The usual size of a call signal.
+const SIGNAL_BYTES: usize = 3_000;
 
 pub(super) enum Part {
     Ack(MessageId),
@@ -39,6 +42,17 @@ pub(super) enum Part {
     Conversation(Conversation),
     Entry(GroupId, MessageId),
     Have(GroupId, Have),
+    Call(Box<Outgoing>),
+}
+
+/// A call signal that is to be in the outbox.
+#[derive(Clone)]
+pub(in crate::messages) struct Outgoing {
+    pub(in crate::messages) to: Account,
+    pub(in crate::messages) signal: Signal,
+    /// Whether the recipient's mirror is to alert them.
+    pub(in crate::messages) alerts: bool,
+    pub(in crate::messages) queued: Millis,
 }
 
 pub(super) struct Item {
@@ -98,6 +112,10 @@ impl Item {
                 one.peer.as_bytes(),
                 &serde_json::to_vec(&(one.shared, &one.read)).unwrap_or_default(),
             ]),
+            Part::Call(one) => tag(&[
+                b"call",
+                &serde_json::to_vec(&one.signal).unwrap_or_default(),
+            ]),
             Part::Have(group, have) => {
                 tag(&[&group.0, &serde_json::to_vec(have).unwrap_or_default()])
             }
@@ -109,6 +127,14 @@ impl Item {
             optional: Vec::new(),
             queued,
             part,
+        }
+    }
+
+    /// The account whose mirror is to alert it of a call.
+    pub(super) fn callee(&self) -> Option<Account> {
+        match &self.part {
+            Part::Call(one) if one.alerts => Some(one.to),
+            _ => None,
         }
     }
 
@@ -126,6 +152,7 @@ impl Item {
         (batch, more): &mut (Batch, Extension),
     ) -> Result<(), StoreError> {
         match &self.part {
+            Part::Call(one) => more.calls.push(one.signal.clone()),
             Part::Ack(id) => batch.acks.push(*id),
             Part::Direct(message) => history::pack(private, own, message, batch, more)?,
             Part::Conversation(one) => {
@@ -206,6 +233,7 @@ impl Plan {
         here: Here,
         clock: Millis,
         connected: &BTreeSet<Account>,
+        signals: &[Outgoing],
         queues: QueueCache,
     ) -> Result<Self, StoreError> {
         let mut plan = Self {
@@ -213,6 +241,12 @@ impl Plan {
             queues,
             ..Self::default()
         };
+        for one in signals {
+            let mut readers = here.readers(private, one.to)?;
+            readers.retain(|reader| reader.prekey.is_some());
+            let part = Part::Call(Box::new(one.clone()));
+            plan.add(&readers, Item::new(part, one.to, SIGNAL_BYTES, one.queued));
+        }
         let mut acks = BTreeMap::from([(here.own, Vec::new())]);
         for (account, id) in private.acks()? {
             acks.entry(account).or_default().push(id);

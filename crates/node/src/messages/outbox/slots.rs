@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{Invalid, Key, chat, envelope, message::Message, pair, prekey};
+use ourspace_protocol::tox::Peer;
 use ourspace_protocol::{
     account::Account,
     carrier::{Carrier, Detached},
@@ -290,14 +291,16 @@ impl<'s, 'a> Outbox<'s, 'a> {
             };
             peers.extend(item.message(private)?.filter(is_new).map(|one| one.peer));
         }
+        let callee = items.iter().find_map(|one| one.callee()).map(Peer::Account);
+        // A mirror of an older release knows only the ordinary hint.
+        peers.extend(callee);
         let mut keys = Vec::new();
         for peer in peers {
-            keys.extend(hints::keys(
-                private,
-                &self.session.identity.device,
-                peer,
-                reader.account,
-            )?);
+            let device = &self.session.identity.device;
+            for key in hints::keys(private, device, peer, reader.account)? {
+                keys.extend((callee == Some(peer)).then(|| ourspace_e2ee::call::hint_key(&key)));
+                keys.push(key);
+            }
         }
         Ok(keys)
     }

@@ -144,6 +144,7 @@ impl Service<'_> {
         ) else {
             return Ok(());
         };
+        connection.has_webrtc |= more.webrtc;
         if connection.account.replace(packet.account).is_none() {
             self.downloads.request_soon();
         }

@@ -60,6 +60,7 @@ impl Service<'_> {
             },
             now,
             &connected,
+            &self.calls.signals.all,
             self.due.planned.as_mut().and_then(|old| old.queues.take()),
         );
         if result.is_err() != was_blocked {

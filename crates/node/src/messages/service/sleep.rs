@@ -45,7 +45,11 @@ impl Service<'_> {
         let until_due = Duration::from_millis(deadline.saturating_sub(now));
         if self.downloads.is_storing() {
             STORING_TICK
-        } else if self.link.is_busy() || self.calls.is_busy() || !self.progress.is_empty() {
+        } else if self.link.is_busy()
+            || self.calls.is_busy()
+            || !self.calls.signals.all.is_empty()
+            || !self.progress.is_empty()
+        {
             BUSY_TICK
         } else if is_active {
             until_due.clamp(STORING_TICK, ACTIVE_TICK)

@@ -28,7 +28,7 @@ use format::{contact, lines, message};
 
 const EXPLANATION: &str = match ourspace_platform::SYSTEM {
     ourspace_platform::System::Windows => {
-        "note: without Tox, messages travel encrypted in your feed, and there are no calls"
+        "note: without Tox, messages travel encrypted in your feed, and you cannot call Tox contacts"
     }
     _ => {
         "note: Tox connects you to your contacts directly, so you learn each other's \

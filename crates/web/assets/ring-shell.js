@@ -1,0 +1,41 @@
+// The browser app's counterpart of `ring.js`. It runs in the shell, because leaving a page in the frame must not end a call.
+const BASE = new URL("../../messages/call/", import.meta.url);
+
+/** @type {Promise<typeof import("./call.js")> | undefined} */
+let panel;
+
+/** Stands in for the call socket. @type {import("./call.js").Socket} */
+const socket = {
+  readyState: WebSocket.OPEN,
+  bufferedAmount: 0,
+  async send(body) {
+    const call = await load();
+    try {
+      const reply = await (await fetch(new URL("action", BASE), { method: "POST", headers: { "X-Part": "1" }, body })).json();
+      if (reply) call.receive(reply);
+    } catch {
+      call.disconnected();
+    }
+  },
+};
+
+async function load() {
+  const call = await (panel ??= import("./call.js"));
+  call.useSocket(socket);
+  return call;
+}
+
+new EventSource(new URL("states", BASE)).onmessage = ({ data }) => {
+  const update = JSON.parse(data);
+  // Without its frame, this tab has given way to another.
+  if (!document.querySelector("iframe")) panel?.then((call) => call.disconnected());
+  else if (panel || update.call?.state === "ringing") load().then((call) => call.receive(update));
+};
+
+/** Makes the call buttons of a page work. @param {Document} page */
+export function attach(page) {
+  page.addEventListener("click", ({ target }) => {
+    const { call: contact, name = "", video } = /** @type {HTMLElement} */ (target).dataset;
+    if (contact) load().then((call) => call.place(contact, name, video !== undefined));
+  });
+}
