@@ -20,7 +20,7 @@ const RECONNECT_MS = 35_000;
 const RESTART_MS = 1500;
 const RESTART_INTERVAL_MS = 12_000;
 /** Every browser has these. Leaving out the others keeps a description small. */
-const CODECS = /\/(opus|VP8)$/;
+const CODECS = /\/(opus|VP8|rtx)$/;
 
 export class Connection extends Devices {
   /** @type {"connecting" | "connected" | "reconnecting"} */
@@ -103,7 +103,9 @@ export class Connection extends Devices {
     this.#isCaller = true;
     for (const kind of ["audio", "video"]) {
       const codecs = RTCRtpReceiver.getCapabilities(kind)?.codecs.filter(({ mimeType }) => CODECS.test(mimeType));
-      this.#peer.addTransceiver(kind).setCodecPreferences?.(codecs ?? []);
+      const transceiver = this.#peer.addTransceiver(kind);
+      // Firefox would keep attributes of the other codecs, for which Chromium refuses the offer. It has few anyway.
+      if (!navigator.userAgent.includes("Firefox/")) transceiver.setCodecPreferences?.(codecs ?? []);
     }
     await this.#sendTracks();
     return this.#describe();

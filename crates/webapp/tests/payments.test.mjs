@@ -196,12 +196,8 @@ test("a phone follows a domain and an ENS name, and shows only what it has check
   await claim(cy, "cy-1.eth");
   await cy.run("post", "From Cy");
   const bea = await new Phone(t, { names }).join(await invite(), "Bea");
-  await until("the verified name", async () => {
-    await bea.go(`/at/${ada.account}`);
-    return (await bea.app.locator(".handle .verified").count()) > 0;
-  });
-  await bea.inspect("name-verified");
-  assert.match(await bea.app.locator(".handle").innerText(), /ada\.example/);
+  await bea.go(`/at/${ada.account}`);
+  assert.equal(await bea.app.locator(".handle .verified").count(), 0);
 
   async function follow(name) {
     await bea.go("/people");
@@ -216,6 +212,12 @@ test("a phone follows a domain and an ENS name, and shows only what it has check
   await bea.inspect("name-unreachable");
   await follow("Ada.Example");
   await bea.app.locator("h1", { hasText: "Ada" }).waitFor();
+  await until("the verified name", async () => {
+    await bea.go(`/at/${ada.account}`);
+    return (await bea.app.locator(".handle .verified").count()) > 0;
+  });
+  await bea.inspect("name-verified");
+  assert.match(await bea.app.locator(".handle").innerText(), /ada\.example/);
   await addChain(bea, chain, await chain.call("register", "cy-1.eth", cy.account));
   await follow("cy-1.eth");
   await bea.sees("From Cy");
