@@ -122,7 +122,7 @@ pub(crate) fn for_package() -> Result<PathBuf> {
 pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
     let released = compat::released_webapp()?;
-    succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace"]))?;
+    succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace", "--example", "lab"]))?;
     debian::require(debian::WEBKIT)?;
     let mut node = command("sh");
     Peers::install(Tier::Full)?.lend(&mut node)?;
