@@ -118,7 +118,7 @@ pub enum Body {
     Revoke {
         link: Account,
     },
-    /// Makes those with these [tags](member_tag) members, whatever becomes of their link.
+    /// Makes those with these [tags](super::member_tag) members, whatever becomes of their link.
     Admit {
         members: Vec<MessageId>,
     },

@@ -1,4 +1,4 @@
-//! Formats the account's [problems](super::problems) as warnings for a terminal.
+//! Formats the account's [problems] as warnings for a terminal.
 
 use ourspace_protocol::{
     account::Account,

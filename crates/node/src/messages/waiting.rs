@@ -1,7 +1,7 @@
 //! Finds the messages that were encrypted for the device that a restore has replaced.
 //!
 //! No backup has that device's prekeys, so they stay in their sender's outbox until the sender is online again
-//! and encrypts them for this device. Their [hints](super::hints) show that they are there.
+//! and encrypts them for this device. Their [hints] show that they are there.
 
 use std::collections::BTreeSet;
 

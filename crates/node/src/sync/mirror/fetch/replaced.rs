@@ -1,4 +1,4 @@
-//! Checks whether an incoming tree includes the stored one, or its author has [lost](super::super::lost) that.
+//! Checks whether an incoming tree includes the stored one, or its author has [lost] that.
 
 use std::collections::HashMap;
 
