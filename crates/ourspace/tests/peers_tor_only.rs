@@ -113,6 +113,10 @@ fn use_node(node: &Node, network: &TorNetwork, url: &str) {
                 .page("/messages")
                 .contains("no calls in Tor-only mode")
         );
+        assert_eq!(
+            crate::tox::CallSocket::open(node).plan(&ada.account)["webrtc"],
+            false
+        );
         assert_ne!(guest.send("/network/public", &[("on", "1")]).status, 303);
     };
     host(&node.shell).within(browse).unwrap();

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { firefoxAt, friends, hangUp, startCoturn } from "./lab.mjs";
+import { until } from "./native.mjs";
 
 test("behind symmetric NAT a call says that it needs a relay, and with coturn it works", async (t) => {
   const { mirror, ada, bea, cy, hosts } = await friends(t, "symmetric", "symmetric", "symmetric");
@@ -78,9 +79,26 @@ test("calls connect directly where NAT allows, and end clearly when they cannot 
   await cy.panel.press("close");
 
   // Both call at once, and then one closes the app.
-  await bea.go(`/messages/${cy.account}`);
-  const buttons = [bea, cy].map((phone) => phone.app.getByRole("button", { name: "Voice call" }));
-  await Promise.all(buttons.map((button) => button.dispatchEvent("click")));
+  for (const [phone, other] of [
+    [bea, cy],
+    [cy, bea],
+  ]) {
+    // The microphone's prompt holds each call back until the mirror carries no offers.
+    await phone.page.evaluate(() => {
+      const { mediaDevices } = navigator;
+      mediaDevices.getUserMedia = async (wanted) => {
+        delete mediaDevices.getUserMedia;
+        await new Promise((resolve) => (globalThis.allow = resolve));
+        return mediaDevices.getUserMedia(wanted);
+      };
+    });
+    await phone.call(other.account);
+    await until("the prompt", () => phone.page.evaluate("Boolean(globalThis.allow)"));
+  }
+  mirror.process.kill("SIGSTOP");
+  const called = [bea, cy].map(({ page, panel }) => page.evaluate("allow()").then(() => panel.says("Calling")));
+  await Promise.all(called).finally(() => mirror.process.kill("SIGCONT"));
+  for (const { panel } of [bea, cy]) await panel.says("Keep this app open");
   assert.ok((await isDirect(bea)) && (await isDirect(cy)));
   await cy.kill();
   await bea.panel.says("Interrupted call");

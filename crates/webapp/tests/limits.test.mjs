@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { club, folder, staticHost, until } from "./native.mjs";
@@ -91,7 +91,7 @@ test("a file in a message can have 16 MiB, and survives a restore", async (t) =>
 test("a community's files beyond 150 MB are evicted, so new posts keep arriving", async (t) => {
   const { ada } = await club(t);
   const { id } = await ada.run("community", "create", "Choir");
-  const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).link, "Bea");
+  const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).url, "Bea");
   async function play(number) {
     await bea.go(`/communities/${id}`);
     const audio = bea.app.locator(".post", { hasText: `Song ${number}.` }).locator("audio");
@@ -106,15 +106,14 @@ test("a community's files beyond 150 MB are evicted, so new posts keep arriving"
     await play(number);
   }
   await play(1);
-  const usage = await bea.page.evaluate(async () => (await navigator.storage.estimate()).usage);
-  t.diagnostic(`${usage} bytes`);
-  assert.ok(usage < 260e6);
+  const files = join((await bea.extract()).computer.home, "files");
+  assert.equal(readdirSync(files).filter((name) => statSync(join(files, name)).size > 24e6).length, 6);
 });
 
 test("a phone that cannot hand over its files takes no more than 200 MB of a community", async (t) => {
   const { ada, mirror } = await club(t);
   const { id } = await ada.run("community", "create", "Choir");
-  const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).link, "Bea");
+  const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).url, "Bea");
   await bea.sent();
   await mirror.stop();
   for (let number = 1; number <= 10; number++) {
