@@ -37,8 +37,8 @@ async function framesPerSecond(phones) {
 }
 
 // Runs in the page: one end of a call with nothing around it.
-async function bareEnd(offer) {
-  const peer = new RTCPeerConnection();
+async function bareEnd([urls, offer]) {
+  const peer = new RTCPeerConnection({ iceServers: [{ urls }] });
   const stream = await navigator.mediaDevices.getUserMedia({ audio: true, video: { width: 640, height: 480, frameRate: 20 } });
   for (const track of stream.getTracks()) peer.addTrack(track, stream);
   const show = (srcObject, muted) =>
@@ -73,8 +73,9 @@ test("calls between two phones", async (t) => {
   await cy.panel.receives({ video: true });
   const app = await framesPerSecond([bea, cy]);
   await hangUp(bea, cy);
-  for (const { page, url } of [bea, cy]) await page.goto(new URL("SHA256SUMS", url).href);
-  const answer = await cy.page.evaluate(bareEnd, await bea.page.evaluate(bareEnd));
+  for (const { page, url } of [bea, cy]) await page.goto(new URL("shell.css", url).href);
+  const stun = `stun:${mirror.host.address}`;
+  const answer = await cy.page.evaluate(bareEnd, [stun, await bea.page.evaluate(bareEnd, [stun])]);
   await bea.page.evaluate((answer) => globalThis.connections.at(-1).setRemoteDescription(answer), answer);
   t.diagnostic(JSON.stringify({ soundMs, framesPerSecond: { app, bare: await framesPerSecond([bea, cy]) } }));
 });

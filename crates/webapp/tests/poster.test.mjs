@@ -54,7 +54,7 @@ async function makePoster(t, operatorLink) {
   await ada.app.getByText("Create a group for your club").waitFor();
   await ada.inspect("operator");
   await ada.app.getByText("Create a group for your club").click();
-  await ada.app.locator("[name=name]").fill("Choir");
+  await ada.app.getByLabel("Group name").fill("Choir");
   await ada.press("Create group");
   await ada.app.locator("#message").waitFor();
   const id = ada.page.frames()[1].url().split("/").pop();
