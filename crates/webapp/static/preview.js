@@ -30,8 +30,9 @@ async function save() {
   const page = new DOMParser().parseFromString(await (await fetch(`${PAGES}/`)).text(), "text/html");
   const all = (/** @type {string} */ selector) => [...page.querySelectorAll(selector)];
   if (!page.querySelector("#posts")) return;
-  for (const part of [...all(".post").slice(POSTS), ...all("script, noscript, select, .player, .menu > div, #away, [data-part=mirror]")])
-    part.remove();
+  // A preload would fail before the node runs, and WebKit would reuse that failure for the real page.
+  const unwanted = "script, link, noscript, select, .player, .menu > div, #away, [data-part=mirror]";
+  for (const part of [...all(".post").slice(POSTS), ...all(unwanted)]) part.remove();
   for (const icon of all("use")) icon.setAttribute("href", icon.getAttribute("href")?.replace(/.*\//, "") ?? "");
   /** @type {Record<string, string>} */
   const avatars = {};
