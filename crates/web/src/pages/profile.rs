@@ -257,7 +257,7 @@ fn show(request: &PageRequest, account: Account, params: &Params) -> PageResult 
     request.fetch_foreign(account, None);
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
-    let posts = posts(&view, account, tab, &params)?;
+    let posts = posts(&view, account, tab, params)?;
     if request.swaps && params.before.is_some() {
         return html(&posts);
     }
