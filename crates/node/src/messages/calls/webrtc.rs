@@ -97,7 +97,8 @@ impl Calls {
         let Some((to, session)) = self.session() else {
             return;
         };
-        let (id, tracks) = (session.id, self.tracks);
+        let id = session.id;
+        let tracks = self.tracks;
         let phase = match (self.state(), session.device, self.signals.own_sdp.clone()) {
             (CallState::Calling, _, Some(sdp)) => Phase::Offer { tracks, sdp },
             (CallState::Active, Some(device), sdp) => Phase::Active {
