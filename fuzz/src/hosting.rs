@@ -86,3 +86,9 @@ pub fn peers(bytes: &[u8]) {
     let peers = ourspace_p2p::peer_list(bytes);
     assert!(peers.len() <= 8 && peers.iter().all(|peer| is_public(peer.ip())));
 }
+
+/// A TURN server's response, in which an attribute takes at least four bytes.
+pub fn stun(bytes: &[u8]) {
+    let count = ourspace_daemon::turn::attribute_count(bytes);
+    assert!(count.is_none_or(|count| 20 + 4 * count <= bytes.len()));
+}

@@ -279,6 +279,10 @@ pub const TARGETS: &[Target] = &[
         name: "peers",
         run: hosting::peers,
     },
+    Target {
+        name: "stun",
+        run: hosting::stun,
+    },
 ];
 
 /// The target with this name.

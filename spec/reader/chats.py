@@ -124,6 +124,10 @@ def has_own_addresses(mirror: Json) -> bool:
     return len(addresses) <= 8 and all(re.fullmatch(own, one) for one in addresses)
 
 
+def parse_signal(value: Any) -> Any:
+    return fields({"id": ID, "date": TIME})(value) | PHASE(value)
+
+
 def parse_body(value: Any) -> Any:
     demand(isinstance(value, dict) and list(value) in (["message"], ["operation"]))
     return fields({}, message=GROUP_MESSAGE, operation=OPERATION)(value)
@@ -157,6 +161,13 @@ REQUEST = tagged(
         "date": number(0, 2**64 - 1),
     },
 )
+TRACKS, SDP = fields({"audio": FLAG, "video": FLAG}), text(1, 12_000)
+PHASE = tagged(
+    {"active": {"sdp": lambda sdp: None if sdp is None else SDP(sdp)}},
+    offer={"tracks": TRACKS, "sdp": SDP},
+    active={"device": ACCOUNT, "tracks": TRACKS, "round": U32},
+    end={"reason": sources.string},
+)
 EXTENSION = fields(
     {},
     events=array(checked(MESSAGE, is_empty)),
@@ -166,6 +177,7 @@ EXTENSION = fields(
     read=array(pair(parse_peer, checked(array(ID), lambda ids: len(ids) <= 16))),
     prekey=encoded(),
     request=checked(REQUEST, lambda request: request["type"] in REQUEST_TYPES),
+    calls=checked(array(parse_signal), lambda signals: len(signals) <= 8),
 )
 GROUP_MESSAGE = checked(
     fields({"text": text(0, MAX_TEXT)}, file=FILE, details=DETAILS),

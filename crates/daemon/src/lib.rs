@@ -17,7 +17,6 @@ mod people;
 mod port;
 mod services;
 mod shutdown;
-mod turn;
 mod wiring;
 
 // Hidden items serve the `ourspace` program of the same version, and may change in any release.
@@ -47,6 +46,8 @@ pub mod resolve;
 pub mod setup_lock;
 #[doc(hidden)]
 pub mod tor;
+#[doc(hidden)]
+pub mod turn;
 
 pub use error::Result;
 pub use handle::Handle;

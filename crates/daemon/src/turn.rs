@@ -177,6 +177,16 @@ impl Client {
             .read_exact(&mut bytes[HEADER_BYTES..])
             .await
             .ok()?;
-        MessageDecoder::new().decode_from_bytes(&bytes).ok()?.ok()
+        decode(&bytes)
     }
+}
+
+fn decode(bytes: &[u8]) -> Option<Message<Attribute>> {
+    MessageDecoder::new().decode_from_bytes(bytes).ok()?.ok()
+}
+
+/// The number of attributes in a STUN message, for fuzzing.
+#[must_use]
+pub fn attribute_count(bytes: &[u8]) -> Option<usize> {
+    Some(decode(bytes)?.attributes().count())
 }

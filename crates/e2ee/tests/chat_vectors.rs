@@ -117,16 +117,50 @@ fn extensions(all: &mut Vec<Value>) {
             json!({ "event": { "type": "edit", "target": SALT, "text": "" } }),
         ),
     ] {
-        let more = json!({ "details": [[SALT, details]] });
-        let parsed = serde_json::from_value(more.clone())
-            .ok()
-            .filter(Extension::is_valid);
-        all.push(vector(
+        all.push(extension(
             name,
             verdict,
-            &json!({ "kind": "extension", "more": more }),
-            parsed.map(|_| json!({})).ok_or(Invalid::Content),
+            &json!({ "details": [[SALT, details]] }),
         ));
+    }
+}
+
+fn extension(name: &str, verdict: &str, more: &Value) -> Value {
+    let parsed = serde_json::from_value(more.clone())
+        .ok()
+        .filter(Extension::is_valid);
+    vector(
+        name,
+        verdict,
+        &json!({ "kind": "extension", "more": more }),
+        parsed.map(|_| json!({})).ok_or(Invalid::Content),
+    )
+}
+
+fn signals(all: &mut Vec<Value>) {
+    let tracks = json!({ "audio": true, "video": false });
+    let offer = |sdp: &str| json!({ "id": SALT, "date": NOW, "type": "offer", "tracks": tracks, "sdp": sdp });
+    let device = person("bea").account;
+    let active = json!({ "id": SALT, "date": NOW, "type": "active", "device": device, "tracks": tracks, "round": 1, "sdp": null });
+    let end = json!({ "id": SALT, "date": NOW, "type": "end", "reason": "bored" });
+    let unknown = json!({ "id": SALT, "date": NOW, "type": "hold" });
+    for (name, verdict, calls) in [
+        ("call offer", "valid", vec![offer("v=0\r\n")]),
+        (
+            "call offer without a description",
+            "content",
+            vec![offer("")],
+        ),
+        ("active call", "valid", vec![active]),
+        ("call that ends for an unknown reason", "valid", vec![end]),
+        (
+            "eight unknown call signals",
+            "valid",
+            vec![unknown.clone(); 8],
+        ),
+        ("nine call signals", "content", vec![unknown; 9]),
+    ] {
+        all.push(extension(name, verdict, &json!({ "calls": calls })));
     }
 }
 
@@ -432,6 +466,7 @@ fn the_published_vectors_are_current() {
     let mut all = Vec::new();
     keys(&mut all);
     extensions(&mut all);
+    signals(&mut all);
     entries(&mut all);
     rosters(History(Vec::new(), &mut all));
     contexts(&mut all);

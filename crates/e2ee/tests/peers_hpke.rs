@@ -63,7 +63,7 @@ fn the_python_reader_derives_the_same_contact_keys() {
 #[test]
 fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
     let report = python(&["reader/chats.py", "vectors/chats.json"]);
-    assert_eq!(report.trim(), "57 vectors agree");
+    assert_eq!(report.trim(), "63 vectors agree");
 }
 
 #[test]

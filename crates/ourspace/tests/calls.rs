@@ -38,6 +38,16 @@ fn records(node: &Node, with: &Node, expected: &[&str]) {
     });
 }
 
+/// Whether a node's database, or another file beside it, has this text.
+fn stores(node: &Node, text: &str) -> bool {
+    fs::read_dir(node.shell.home()).unwrap().any(|file| {
+        let bytes = fs::read(file.unwrap().path()).unwrap_or_default();
+        bytes
+            .windows(text.len())
+            .any(|part| part == text.as_bytes())
+    })
+}
+
 #[test]
 fn a_call_is_answered_restarted_and_recorded_and_no_address_is_stored() {
     let [ada, bea] = pair();
@@ -80,12 +90,7 @@ fn a_call_is_answered_restarted_and_recorded_and_no_address_is_stored() {
         last(&ada, &bea.account)["status"] == "delivered"
     });
     records(&bea, &ada, &["Call", "Declined call", "Missed call"]);
-    for node in [&ada, &bea] {
-        for file in fs::read_dir(node.shell.home()).unwrap() {
-            let bytes = fs::read(file.unwrap().path()).unwrap_or_default();
-            assert!(!bytes.windows(9).any(|part| part == b"sdp-offer"));
-        }
-    }
+    assert!(!stores(&ada, "sdp-offer") && !stores(&bea, "sdp-offer"));
 }
 
 #[test]
@@ -176,12 +181,13 @@ fn a_closed_device_shows_a_missed_call_and_never_rings_for_an_old_offer() {
     at_ada.reports("calling");
     at_ada.act("hang_up", "");
     at_ada.reports("unanswered");
-    at_ada.describe("call", &bea.account, "offer");
+    at_ada.describe("call", &bea.account, "a=fingerprint");
     at_ada.reports("calling");
     // The mirror has the offer once it has a later post.
     ada.post(&["later"]);
     close_laptop(&mut ada);
     mirror.stop();
+    assert!(!stores(&mirror, "a=fingerprint"));
     for node in [&mut mirror, &mut bea] {
         set_clock(&mut node.shell, "+1d");
         node.start();
