@@ -18,7 +18,7 @@ const card = find("[data-wallet]");
  */
 async function post(step, fields) {
   const body = new URLSearchParams(fields);
-  const response = await fetch(`${page}/${step}`, { method: "POST", headers: { "X-Part": "1" }, body });
+  const response = await fetch(`${page}/${step}`, { method: "POST", headers: { "X-Part": "1" }, body, keepalive: true });
   if (!response.ok) throw new Error(await response.text());
 }
 
@@ -70,11 +70,21 @@ if (card) {
       await pay(provider).catch((error) => (find("[data-problem]").textContent = explain(error, card.dataset)));
       button.disabled = false;
     });
+    if (!card.isConnected) return;
     find("[data-none]").hidden = true;
     find("[data-buttons]").append(button);
     card.hidden = false;
   });
 }
+
+/** Once the payment is in another wallet's hands, it may have been sent, so this page offers no other way to pay it. */
+async function handOff() {
+  if (!find("[data-after-handoff]").hidden) return;
+  find("[data-after-handoff]").hidden = false;
+  for (const other of document.querySelectorAll("[data-before-handoff]")) other.remove();
+  await post("wallet", { awaiting: "true" }).catch((error) => reloadWith(error.message));
+}
+for (const control of document.querySelectorAll("[data-handoff] :is(a, [data-copy])")) control.addEventListener("click", handOff);
 
 const unreported = localStorage.getItem(storageKey);
 if (unreported && find("[data-awaiting]")) report(unreported).then(() => location.replace(page));

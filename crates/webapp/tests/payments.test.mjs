@@ -121,6 +121,7 @@ test("a phone pays and tips to the wei, with a wallet or by link, and sees what 
   await ada.run("post", "Worth a tip");
   const bea = new Phone(t, { names });
   const wallet = await injectWallet(bea, chain);
+  await bea.context.grantPermissions(["clipboard-write"]);
   await bea.join(await invite(), "Bea");
 
   // The built-in endpoint is named first. It refuses browsers, and the link still works.
@@ -152,6 +153,7 @@ test("a phone pays and tips to the wei, with a wallet or by link, and sees what 
   wallet.switches = true;
   await bea.press("Test wallet");
   await bea.sees(/^Confirmed$/);
+  await bea.sees("The recipient was not notified");
 
   await bea.go("/");
   await bea.app.locator(".post", { hasText: "Worth a tip" }).locator('[href*="/pay?"]').click();
@@ -165,6 +167,13 @@ test("a phone pays and tips to the wei, with a wallet or by link, and sees what 
   // A wallet app reports nothing back, so its hash is pasted.
   await bea.go(`/pay?to=${ada.account}`);
   await review(bea, "0.25", "ETH");
+  await bea.press("Copy address");
+  await bea.sees("can't see whether it did");
+  assert.equal(await bea.app.getByRole("button", { name: /Cancel payment|Test wallet/ }).count(), 0);
+  await bea.inspect("pay-handed-off");
+  await bea.go("/payments");
+  await bea.app.getByRole("link", { name: "Waiting for wallet" }).click();
+  await bea.app.getByText("Add the transaction hash").click();
   await bea.app.locator("#hash").fill((await chain.call("pay", ada.account, "0.25")).hash);
   await bea.press("Save");
   await bea.sees(/^Confirmed$/);
@@ -225,5 +234,60 @@ test("a phone follows a domain and an ENS name, and shows only what it has check
     await bea.go("/");
     return (await bea.app.locator(".post", { hasText: "From Cy" }).allInnerTexts()).join().includes("cy-1.eth");
   });
+  await bea.leave();
+});
+
+test("a phone warns before paying a look-alike, and refuses to pay an account that has moved", async (t) => {
+  const { ada, mirror, invite } = await club(t);
+  const [lost, heir] = [new Computer(t), new Computer(t)];
+  const { account, successor_words: successor } = await lost.run("init", "--yes");
+  await lost.run("post", "Before the loss");
+  await lost.start();
+  await lost.run("host", "add", (await mirror.run("host", "pair")).code);
+  await lost.leave();
+  const impostor = privateKeyToAccount(generatePrivateKey()).address;
+  const records = Object.entries({ william: ada.account, wi11iam: impostor });
+  const { names } = await publicServers(
+    t,
+    records.map(([name, address]) => `_ourspace.${name}.example,v=1; a=eip155:1:${address}`),
+  );
+  await ada.run("name", "claim", "william.example").catch(() => {});
+  const bea = await new Phone(t, { names }).join(await invite(), "Bea");
+  for (const whom of ["william.example", account]) {
+    await bea.go("/people");
+    await bea.app.locator("#whom").fill(whom);
+    await bea.app.locator("#whom").press("Enter");
+    await bea.app.getByRole("link", { name: "Send money" }).waitFor();
+  }
+  await bea.sees("Before the loss");
+  await until("the verified name", async () => {
+    await bea.go(`/at/${ada.account}`);
+    return (await bea.app.locator(".handle .verified").count()) > 0;
+  });
+  async function pay(whom) {
+    await bea.go(`/pay?to=${whom}`);
+    await bea.app.locator("[name=amount]").fill("1");
+    await bea.press("Review");
+  }
+  const links = bea.app.locator('[href^="ethereum:"]');
+
+  await pay("wi11iam.example");
+  await bea.sees("It may be an impersonator");
+  assert.equal(await links.count(), 0);
+  await bea.inspect("pay-look-alike");
+  await bea.app.getByText("I understand the risk").click();
+  assert.equal(eip681.parse(await links.getAttribute("href")).target_address, impostor);
+
+  heir.account = (await heir.pipe([successor].flat().join(" "), "recover", "--account", account, "--yes", "--mnemonic", "-")).account;
+  await heir.start();
+  await heir.run("host", "add", (await mirror.run("host", "pair")).code);
+  await until("the move", async () => {
+    await bea.go(`/at/${account}`);
+    return (await bea.app.locator("main").innerHTML()).includes(heir.account);
+  });
+  await pay(account);
+  await bea.sees("has moved to");
+  assert.equal(await links.count(), 0);
+  await bea.inspect("pay-moved");
   await bea.leave();
 });

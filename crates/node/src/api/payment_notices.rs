@@ -53,6 +53,15 @@ impl Node {
             .write(|writer| Ok(writer.put_setting(&format!("{PENDING}{}", payment.id), &pending)?))
     }
 
+    /// Whether the recipient was to be notified, but will not be because another address has paid.
+    #[doc(hidden)]
+    pub fn is_notice_withheld(&self, payment: &Payment) -> Result<bool, PayError> {
+        let key = format!("{PENDING}{}", payment.id);
+        let pending: Option<Pending> = self.home().store().read()?.setting(&key)?;
+        let is_confirmed = payment.progress.status == Status::Confirmed;
+        Ok(pending.is_some() && is_confirmed && !self.is_own_confirmed(payment))
+    }
+
     /// Sends the notices that are due, and returns the time until the next attempt.
     pub(crate) fn send_payment_notices(&self) -> Result<Duration, FriendError> {
         let store = self.home().store();

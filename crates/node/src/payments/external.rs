@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{home::Home, payments::chains::Chain, sync::services::Online};
 
-/// Notes that a browser wallet is about to be asked, or that it has declined. A wallet is asked
+/// Notes that another wallet is about to be asked, or that it has declined. A wallet is asked
 /// only once at a time, so that two windows cannot both pay.
 pub(crate) fn set_awaiting(
     home: &Home,

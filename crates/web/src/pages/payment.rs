@@ -46,6 +46,7 @@ struct Page {
     view: PaymentView,
     warnings: Vec<String>,
     resumed: bool,
+    is_unnotified: bool,
     /// Absent until the serious warnings are accepted, and after the payment is sent.
     methods: Option<Methods>,
 }
@@ -111,6 +112,7 @@ pub(super) async fn page(
             .map(|one| warning_text(request.words, one))
             .collect(),
         resumed: flags.resumed.is_some(),
+        is_unnotified: request.node().is_notice_withheld(&payment)?,
         methods: (is_prepared && accepted)
             .then(|| methods(&request, &payment))
             .transpose()?,
@@ -171,7 +173,7 @@ pub(super) fn sign(
 
 #[derive(Debug, Deserialize)]
 pub(super) struct WalletStep {
-    /// True before the browser wallet is asked, false after it has declined.
+    /// True before a wallet is asked, false after it has declined.
     awaiting: bool,
 }
 

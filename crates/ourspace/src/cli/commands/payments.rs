@@ -122,7 +122,7 @@ fn replace(arguments: &Arguments, node: &Node, id: &str, context: &Context) -> R
 fn status(status: Status) -> &'static str {
     match status {
         Status::Prepared => "not sent",
-        Status::AwaitingWallet => "waiting for the browser wallet",
+        Status::AwaitingWallet => "waiting for the wallet",
         Status::Pending => "pending",
         Status::Confirmed => "confirmed",
         Status::Failed => "failed",
