@@ -13,6 +13,7 @@ use crate::{
     hosting::{mirror, reaches, user_of},
     nodes::{Node, until},
     schema,
+    served::Guest,
     tox::CallSocket,
 };
 
@@ -57,6 +58,8 @@ fn users_get_credentials_and_doctor_finds_a_server_that_is_down_or_unsafe() {
     let mut socket = CallSocket::open(&user);
     assert_eq!(socket.plan(&mirror.account)["ice_servers"], json!([]));
     assert!(diagnosis(&mirror).contains("No TURN server"));
+    let guest = Guest::enter(&mirror.app);
+    assert!(guest.page("/").contains("Calls are not relayed"));
     for name in [
         &[][..],
         &["--name", "a\nallow-loopback-peers"],
@@ -87,6 +90,9 @@ fn users_get_credentials_and_doctor_finds_a_server_that_is_down_or_unsafe() {
         fs::read_to_string(text(&written["config"])).unwrap(),
         config
     );
+    assert!(guest.page("/").contains(&format!("127.0.0.1:{port}")));
+    let status = mirror.shell.json(&["host"]);
+    assert_eq!(status["mirror"]["turn"], format!("127.0.0.1:{port}"));
     let server = socket.plan(&mirror.account)["ice_servers"][0].take();
     assert_eq!(
         server["urls"][0],

@@ -83,6 +83,16 @@ impl Explain {
         })
     }
 
+    /// For a mirror's operator: whether it relays calls.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn mirror_calls(self, mirror: &MirrorStatus) -> String {
+        match &mirror.turn {
+            Some(server) => self.0.x("host-turn", server),
+            None => self.0.t("host-no-turn"),
+        }
+    }
+
     /// What a mirror keeps.
     #[must_use]
     pub fn host_details(self, host: &HostView) -> Vec<String> {

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError, TreeState};
 
 use super::{
-    HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport,
+    HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport, TurnServer,
     backup_files::Backups,
     front_page, guests, quota,
     user::{MAX_USERS, User, is_user, key, users},
@@ -173,6 +173,10 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
             .collect(),
         front_page: FrontPage::load(private)?,
         requests: front_page::requests(private)?,
+        // `doctor` reports a configuration that cannot be read.
+        turn: TurnServer::load(home)
+            .unwrap_or_default()
+            .map(|server| format!("{}:{}", server.name, server.port)),
         feeds: reader.follows()?.len(),
         used: reader.kept()?.bytes,
         limit: Quotas::of(home)?.total,

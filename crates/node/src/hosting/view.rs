@@ -216,6 +216,8 @@ pub struct MirrorStatus {
     pub front_page: FrontPage,
     /// Visitors' requests to join, oldest first.
     pub requests: Vec<JoinRequest>,
+    /// The name and port of the TURN server for which it hands out credentials.
+    pub turn: Option<String>,
 }
 
 /// The HTTPS server of a mirror.

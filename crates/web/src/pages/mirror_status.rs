@@ -76,6 +76,10 @@ impl Controls {
         Explain(self.words).usage(self.mirror.used, self.mirror.limit)
     }
 
+    fn calls(&self) -> String {
+        Explain(self.words).mirror_calls(&self.mirror)
+    }
+
     fn day(&self, date: &str) -> String {
         self.words.day(parse_rfc3339(date).unwrap_or(self.now))
     }

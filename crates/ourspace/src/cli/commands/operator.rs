@@ -286,6 +286,7 @@ pub(super) fn describe_mirror(mirror: &MirrorStatus, is_local: bool) -> Vec<Stri
         Some(problem) => format!("{} has a problem: {problem}", https.origin),
         None => format!("Its websites are at {}.", https.origin),
     }));
+    lines.push(Explain::english().mirror_calls(mirror));
     lines = lines
         .iter()
         .map(|line| harmless(line).to_string())
