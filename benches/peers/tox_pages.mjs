@@ -29,7 +29,7 @@ function write() {
  */
 async function call(kind) {
   await ada.button(kind);
-  await bea.button("Answer");
+  await bea.button(kind === "Voice call" ? "Answer" : "Answer without video");
   await bea.button("Mute");
   await ada.waitForTimeout(3000);
   const [start, ...before] = [Date.now(), ...(await Promise.all([ada.seen(), bea.seen()]))];

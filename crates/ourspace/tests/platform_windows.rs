@@ -107,16 +107,15 @@ fn shows(shell: &Shell, command: &[&str], text: &str) {
     until(text, || shell.run(command).out.contains(text));
 }
 
+fn app_link(windows: &Shell) -> String {
+    let opened = windows.run(&["open", "--no-browser"]);
+    opened.ok().lines().last().unwrap().to_owned()
+}
+
 fn first_run(wine: &Wine) -> Shell {
     let start = Instant::now();
     let windows = wine.install();
-    let link = windows
-        .run(&["open", "--no-browser"])
-        .ok()
-        .lines()
-        .last()
-        .unwrap()
-        .to_owned();
+    let link = app_link(&windows);
     Guest::enter(&link).page("/");
     println!("installer to first page: {:.1?}", start.elapsed());
     assert!(wine.starts_at_login() && wine.app_data(SHORTCUT).exists());
@@ -126,7 +125,7 @@ fn first_run(wine: &Wine) -> Shell {
     assert!(
         report["messages"]
             .to_string()
-            .contains("does not include Tox"),
+            .contains("reach Tox contacts"),
         "{report}"
     );
     windows
@@ -177,6 +176,19 @@ fn exchange(windows: &Shell, account: &str, linux: &Node) {
             windows.names()
         );
     }
+}
+
+/// The node's part of a call. The browser carries the media.
+fn call(windows: &Shell, linux: &Node) {
+    let mut at_windows = tox::CallSocket::of_app(&app_link(windows));
+    let mut at_linux = tox::CallSocket::open(linux);
+    assert_eq!(at_windows.plan(&linux.account)["webrtc"], true);
+    at_windows.describe("call", &linux.account, "sdp-offer");
+    at_linux.reports("sdp-offer");
+    at_linux.describe("answer", "", "sdp-answer");
+    at_windows.reports("sdp-answer");
+    at_linux.act("hang_up", "");
+    at_windows.reports("completed");
 }
 
 fn back_up_and_export(windows: &Shell, account: &str) {
@@ -232,6 +244,7 @@ fn windows_app_from_installation_to_removal() {
             .unwrap()
             .to_owned();
         exchange(&windows, &account, &linux);
+        call(&windows, &linux);
         back_up_and_export(&windows, &account);
         assert_has_browser_app(&windows);
         let mirror = hosting::mirror();

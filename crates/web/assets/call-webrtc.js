@@ -1,7 +1,7 @@
 // The media of a WebRTC call. Each description has all its candidates, so one message each way sets a call up.
 import { Devices } from "./call-devices.js";
 
-/** @typedef {{caller: boolean, crossed: boolean, round: number, sdp: string | null, reason: string | null}} Session */
+/** @typedef {{id: string, caller: boolean, crossed: boolean, round: number, sdp: string | null, reason: string | null}} Session */
 /**
  * @typedef {object} Owner
  * @property {() => Promise<RTCIceServer[]>} servers fresh TURN credentials

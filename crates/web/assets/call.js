@@ -14,7 +14,7 @@ import { Connection } from "./call-webrtc.js";
  * @property {string | null} outcome
  */
 /** @typedef {import("./call-webrtc.js").Session} Session */
-/** @typedef {{webrtc: boolean, ice_servers: RTCIceServer[]}} Plan */
+/** @typedef {{webrtc: boolean, ice_servers: RTCIceServer[], not_connected?: boolean}} Plan */
 /** @typedef {{call?: Call | null, own?: boolean, webrtc?: Session, plan?: Plan, error?: string}} Update */
 /** @typedef {{readyState: number, bufferedAmount: number, send(data: any): void}} Socket */
 
@@ -42,7 +42,9 @@ const awaitingPlans = [];
 let problem = "";
 /** The name to show until the node reports the call. */
 let callee = "";
-let answered = 0;
+/** When the media of the active call began to flow, or 0. */
+let started = 0;
+let isSmall = false;
 /** @type {(() => void) | undefined} */
 let stopRinging;
 /** @type {Socket} */
@@ -74,7 +76,10 @@ function plan(contact) {
 function render() {
   const state = call?.state ?? (media || preparing ? "preparing" : problem && "ended");
   const isActive = state === "active";
-  const shown = [state, problem, call?.outcome, media?.tracks.video && "camera", `their-${session?.reason}`];
+  if (state !== "calling" && !isActive) isSmall = false;
+  const shown = [state, problem, call?.outcome, `their-${session?.reason}`, isSmall ? "small" : "large", isActive && started && "timed"];
+  shown.push(media?.tracks.video ? "camera" : "camera-off", media?.tracks.audio ? "unmuted" : "muted");
+  if (state === "ringing") shown.push(call?.remote.video ? "video-offer" : "voice-offer");
   if (isActive) shown.push(call?.remote.video && (session ? "webrtc-video" : "tox-video"), !call?.remote.audio && "remote-muted");
   if (isActive && media instanceof Connection) shown.push(media.state);
   if (isActive && media instanceof Media && media.tracks.video && media.quality.size < BEST_SIZE) shown.push("reduced");
@@ -82,8 +87,7 @@ function render() {
   for (const element of /** @type {NodeListOf<HTMLElement>} */ (panel.querySelectorAll("[data-when]")))
     element.hidden = !element.dataset.when?.split(" ").some((name) => shown.includes(name));
   find("#call-name").textContent = call ? call.display_name || call.contact.slice(0, 10) : callee;
-  find("[data-do=mute]").ariaPressed = String(!media?.tracks.audio);
-  find("[data-do=camera]").ariaPressed = String(Boolean(media?.tracks.video));
+  panel.classList.toggle("compact", isSmall);
   const prefix = `${find("#call-ringing").textContent} · `;
   document.title = (state === "ringing" ? prefix : "") + document.title.replace(prefix, "");
   if (state === "ringing" || state === "calling") stopRinging ??= ring();
@@ -111,7 +115,13 @@ function connect(servers) {
     servers: async () => (await plan(call?.contact ?? "")).ice_servers,
     describe: (sdp) => media === connection && send({ action: "update", tracks: connection.tracks, sdp }),
     fail: () => fail(connection),
-    render,
+    render() {
+      if (media === connection && connection.state === "connected" && !started) {
+        started = Date.now();
+        send({ action: "update", tracks: connection.tracks, connected: true });
+      }
+      render();
+    },
   });
   return connection;
 }
@@ -133,8 +143,12 @@ function fail(connection) {
 async function openMedia(planned, video) {
   [preparing, problem] = [planned, ""];
   render();
-  const { webrtc, ice_servers: servers } = await planned;
+  const { webrtc, ice_servers: servers, not_connected: isAlone } = await planned;
   if (preparing !== planned) return undefined;
+  if (isAlone && !call) {
+    [preparing, problem] = [undefined, "not-connected"];
+    return void render();
+  }
   const sendFrame = (/** @type {ArrayBuffer} */ frame) => socket.send(frame);
   const opening = (media = webrtc ? connect(servers) : new Media(panel, sendFrame, () => socket.bufferedAmount));
   try {
@@ -185,7 +199,7 @@ function follow(before) {
     if (session.crossed && wasCalling) answer(video);
   } else if (call && wasCalling && session?.reason === "use_tox") place(call.contact, call.display_name, video, Promise.resolve(TOX));
   if (call?.state !== "active") return;
-  if (before?.state !== "active") answered = Date.now();
+  if (before?.state !== "active") started = session ? 0 : Date.now();
   const current = media;
   if (current instanceof Media) current.start(call.quality);
   else if (current && session)
@@ -243,12 +257,12 @@ async function changeTracks(change) {
 const actions = {
   answer: () => answer(false),
   "answer-video": () => answer(true),
-  "hang-up": () => send({ action: "hang_up" }),
+  "hang-up": () => send({ action: "hang_up", failed: call?.state === "active" && !started }),
   mute: () => changeTracks((media) => media.setMicrophone(!media.tracks.audio)),
   camera: () => changeTracks((media) => media.setCamera(!media.tracks.video)),
   shrink() {
-    const button = find("[data-do=shrink]");
-    button.ariaPressed = String(button.ariaPressed !== "true");
+    isSmall = !isSmall;
+    render();
   },
   close() {
     if (media) send({ action: "hang_up" });
@@ -257,10 +271,10 @@ const actions = {
     render();
   },
 };
-panel.addEventListener("click", ({ target }) => actions[/** @type {HTMLElement} */ (target).dataset.do ?? ""]?.());
+panel.addEventListener("click", ({ target }) => actions[/** @type {HTMLElement} */ (target).closest("button")?.dataset.do ?? ""]?.());
 
 setInterval(() => {
-  const seconds = call?.state === "active" ? Math.floor((Date.now() - answered) / 1000) : 0;
+  const seconds = call?.state === "active" && started ? Math.floor((Date.now() - started) / 1000) : 0;
   find("#call-time").textContent = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }, 500);
 

@@ -1,6 +1,9 @@
 // The browser app's counterpart of `ring.js`. It runs in the shell, because leaving a page in the frame must not end a call.
 const BASE = new URL("../../messages/call/", import.meta.url);
 
+/** The call in progress, which a reload ends before the node can. The next start reports it. */
+const OPEN_CALL = `call:${BASE.pathname}`;
+
 /** @type {Promise<typeof import("./call.js")> | undefined} */
 let panel;
 
@@ -25,8 +28,19 @@ async function load() {
   return call;
 }
 
+/** @param {import("./call.js").Update} update */
+function rememberCall({ call, webrtc }) {
+  const lost = localStorage.getItem(OPEN_CALL);
+  localStorage.removeItem(OPEN_CALL);
+  if (!call && lost) socket.send(JSON.stringify({ action: "hang_up", lost: JSON.parse(lost) }));
+  if (!webrtc || (call?.state !== "calling" && call?.state !== "active")) return;
+  const open = { contact: call.contact, id: webrtc.id, caller: webrtc.caller, answered: call.state === "active" };
+  localStorage.setItem(OPEN_CALL, JSON.stringify(open));
+}
+
 new EventSource(new URL("states", BASE)).onmessage = ({ data }) => {
   const update = JSON.parse(data);
+  rememberCall(update);
   // Without its frame, this tab has given way to another.
   if (!document.querySelector("iframe")) panel?.then((call) => call.disconnected());
   else if (panel || update.call?.state === "ringing") load().then((call) => call.receive(update));

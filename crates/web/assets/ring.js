@@ -4,6 +4,8 @@ const CLOSED_FOR_GOOD = 1000;
 
 /** @type {WebSocket} */
 let socket;
+/** Settles once the socket is open, or has failed to open. @type {Promise<unknown>} */
+let attempt;
 /** @type {Promise<typeof import("./call.js")> | undefined} */
 let panel;
 
@@ -16,6 +18,7 @@ async function load() {
 function connect() {
   socket = new WebSocket(`${location.origin.replace("http", "ws")}/api/v1/call/socket`);
   socket.binaryType = "arraybuffer";
+  attempt = new Promise((resolve) => (socket.onopen = socket.onerror = resolve));
   socket.onmessage = ({ data }) => {
     const update = typeof data === "string" ? JSON.parse(data) : data;
     if (panel || update.call?.state === "ringing") load().then((call) => call.receive(update));
@@ -31,5 +34,5 @@ addEventListener("pagehide", () => socket.close(4000));
 
 document.addEventListener("click", ({ target }) => {
   const { call: contact, name = "", video } = /** @type {HTMLElement} */ (target).dataset;
-  if (contact) load().then((call) => call.place(contact, name, video !== undefined));
+  if (contact) attempt.then(load).then((call) => call.place(contact, name, video !== undefined));
 });

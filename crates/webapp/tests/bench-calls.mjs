@@ -55,13 +55,15 @@ test("calls between two phones", async (t) => {
   const { mirror, ada, bea, cy } = await friends(t, "open", "open", "open");
   await startCoturn(t, mirror);
   await ada.stop();
+  // Without a lasting permission, Chromium hides its addresses behind names that the lab cannot resolve.
+  for (const { context } of [bea, cy]) await context.grantPermissions(["microphone", "camera"]);
   const soundMs = [];
   for (let number = 0; number < CALLS; number++) {
     await bea.call(cy.account);
     await cy.panel.says("Incoming call");
     await sleep(2000);
     const start = Date.now();
-    await cy.page.evaluate(() => document.querySelector("[data-do=answer]").click());
+    await cy.page.evaluate(() => document.querySelector("[data-do=answer]:not([hidden])").click());
     const hears = async ({ panel }) => ((await panel.connections()) > number && (await panel.statistics()).packets) || sleep(20);
     for (const phone of [cy, bea]) while (!(await hears(phone)));
     soundMs.push(Date.now() - start);

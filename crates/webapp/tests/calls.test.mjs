@@ -8,6 +8,8 @@ test("behind symmetric NAT a call says that it needs a relay, and with coturn it
   const { mirror, ada, bea, cy, hosts } = await friends(t, "symmetric", "symmetric", "symmetric");
   await bea.call(cy.account);
   await cy.panel.press("answer");
+  await cy.panel.says("Connecting");
+  assert.equal(await cy.page.locator("#call-time").isVisible(), false);
   for (const { panel } of [bea, cy]) await panel.says("needs a mirror that relays calls");
   await bea.shoot("call-no-relay");
   for (const { panel } of [bea, cy]) await panel.press("close");
@@ -15,12 +17,16 @@ test("behind symmetric NAT a call says that it needs a relay, and with coturn it
   await startCoturn(t, mirror);
   await cy.go("/");
   await bea.call(cy.account, "Video call");
-  await cy.panel.says("Incoming call");
+  await cy.panel.says("Answer without video");
   await cy.shoot("call-ringing");
   assert.equal(await cy.panel.connections(), 1, "a connection before the answer could reveal an address");
   await cy.panel.press("answer-video");
   for (const { panel } of [bea, cy]) assert.ok((await panel.receives({ video: true })).isRelayed);
   await cy.shoot("call-video");
+  await cy.page.setViewportSize({ width: 844, height: 390 });
+  await cy.shoot("call-landscape");
+  assert.ok(await cy.page.locator("#call").evaluate((panel) => panel.scrollHeight <= panel.clientHeight), "the buttons are cut off");
+  await cy.page.setViewportSize({ width: 390, height: 844 });
   await cy.panel.press("mute");
   await bea.panel.says("Their microphone is muted");
   await cy.panel.press("mute");
@@ -40,7 +46,7 @@ test("behind symmetric NAT a call says that it needs a relay, and with coturn it
   for (const { panel } of [bea, computer]) assert.ok((await panel.receives({ video: true })).isRelayed);
   await hangUp(bea, computer);
   await bea.go(`/messages/${cy.account}`);
-  assert.match((await bea.app.locator(".call-record").allInnerTexts()).join(), /^Interrupted call.*,Call/);
+  assert.match((await bea.app.locator(".call-record").allInnerTexts()).join(), /^Interrupted call(?! · 0)[^,]*,Call · \d/);
   assert.deepEqual([bea.errors, cy.errors], [[], []]);
 });
 
@@ -51,6 +57,7 @@ test("calls connect directly where NAT allows, and end clearly when they cannot 
   const computer = await firefoxAt(t, ada);
   await computer.page.goto(new URL(`/messages/${bea.account}`, ada.app).href);
   await computer.page.click("[data-call]:not([data-video])");
+  await computer.panel.says("Calling");
   await bea.panel.press("answer");
   assert.ok((await isDirect(bea)) && (await isDirect(computer)));
   await computer.panel.press("camera");
@@ -104,6 +111,18 @@ test("calls connect directly where NAT allows, and end clearly when they cannot 
   await bea.panel.says("Interrupted call");
   await bea.panel.press("close");
 
+  // A caller that reloads hangs up once it has started again, and has a record.
+  await cy.open();
+  await cy.go(`/messages/${bea.account}`);
+  await cy.app.locator(".call-record").nth(1).waitFor();
+  await bea.call(cy.account);
+  await cy.panel.says("Incoming call");
+  await bea.page.reload();
+  await cy.panel.says("Missed call", 15_000);
+  await bea.go(`/messages/${cy.account}`);
+  await bea.app.locator(".call-record", { hasText: "Unanswered call" }).waitFor();
+  await cy.kill();
+
   // An app that is opened while it is called rings, and one that is opened later shows the missed call.
   await bea.call(cy.account);
   await bea.panel.says("Calling");
@@ -114,6 +133,12 @@ test("calls connect directly where NAT allows, and end clearly when they cannot 
   await bea.sent();
   await cy.open();
   await cy.go(`/messages/${bea.account}`);
-  await cy.app.locator(".call-record", { hasText: "Missed call" }).waitFor();
+  await cy.app.locator(".call-record", { hasText: "Missed call" }).nth(1).waitFor();
+
+  await Promise.all([cy.close(), ada.stop(), mirror.stop()]);
+  await bea.panel.press("close");
+  await bea.page.reload();
+  await bea.call(cy.account);
+  await bea.panel.says("You are not connected");
   assert.deepEqual([bea.errors, cy.errors], [[], []]);
 });

@@ -110,6 +110,15 @@ test("a message to a closed app reaches the push service, and a push shows an al
   await bea.leave();
   await ada.run("message", "send", bea.account, "Are you there?");
   const { value: payload } = await lines.next();
+  // A call does not wait for the minute between alerts.
+  const computer = new Phone(t, { names: "EXCLUDE 127.0.0.1" });
+  await computer.open(ada.app);
+  await computer.page.goto(new URL(`/messages/${bea.account}`, ada.app).href);
+  await computer.page.click("[data-call]:not([data-video])");
+  const called = Date.now();
+  const { value: callPayload } = await lines.next();
+  assert.ok(Date.now() - called < 20_000);
+  await computer.close();
   await bea.open();
   await bea.arrive();
   await bea.devtools.send("ServiceWorker.enable");
@@ -117,11 +126,12 @@ test("a message to a closed app reaches the push service, and a push shows an al
   const worker = await until("the push worker", () => bea.context.serviceWorkers().find((one) => one.url().includes("push-worker")));
   const alertFor = (data) =>
     worker.evaluate(`new Promise((resolve) => {
-      registration.showNotification = (title, { tag }) => resolve([title, tag])
+      registration.showNotification = (title, { tag, body }) => resolve([title, tag, body])
       dispatchEvent(new PushEvent("push", { data: "${data}" }))
     })`);
   const conversation = `/messages/${ada.account}`;
-  assert.deepEqual(await alertFor(payload), ["Ada <b>", conversation]);
+  assert.deepEqual(await alertFor(payload), ["Ada <b>", conversation, "New message"]);
+  assert.deepEqual(await alertFor(callPayload), ["Ada <b>", conversation, "Incoming call"]);
   for (const chosen of ["", "Send me your phrase", "mSend me your phrase now!"])
     assert.equal((await alertFor(chosen))[0], "Something new in OurSpace");
   // A click goes to the open tab, or else to a new one.

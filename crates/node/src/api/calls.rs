@@ -87,15 +87,22 @@ impl Calls<'_> {
                 let webrtc = contact.account().is_some()
                     && !messenger.tox_callees().contains(&contact)
                     && !self.0.home().is_tor_only().unwrap_or(true);
-                let servers = match webrtc {
-                    true => self.ice_servers().await.unwrap_or_default(),
-                    false => Vec::new(),
-                };
-                return Some(json!({ "plan": { "webrtc": webrtc, "ice_servers": servers } }));
+                let mut plan = json!({ "webrtc": webrtc, "ice_servers": [] });
+                if webrtc && self.is_alone().await {
+                    plan["not_connected"] = json!(true);
+                } else if webrtc {
+                    plan["ice_servers"] = json!(self.ice_servers().await.unwrap_or_default());
+                }
+                return Some(json!({ "plan": plan }));
             }
         };
         let error = result.err()?;
         Some(json!({ "error": error, "detail": error.to_string() }))
+    }
+
+    async fn is_alone(self) -> bool {
+        let network = self.0.daemon().network().await;
+        network.is_some_and(|network| network.peers.is_empty())
     }
 
     /// The TURN servers of those of the user's mirrors that have one and answer.

@@ -61,6 +61,20 @@ pub struct Instruction {
     /// With a hang-up: whether the connection has failed.
     #[serde(default)]
     pub(super) failed: bool,
+    /// With an update: whether the media has begun to flow.
+    #[serde(default)]
+    pub(super) connected: bool,
+    /// With a hang-up: the call to end in place of the current one.
+    pub(super) lost: Option<LostCall>,
+}
+
+/// A WebRTC call that was open when its node stopped, as its client remembers it.
+#[derive(Clone, Copy, Debug, Deserialize)]
+pub(super) struct LostCall {
+    pub(super) contact: Account,
+    pub(super) id: MessageId,
+    pub(super) caller: bool,
+    pub(super) answered: bool,
 }
 
 impl From<CallAction> for Instruction {
@@ -69,6 +83,8 @@ impl From<CallAction> for Instruction {
             action,
             sdp: None,
             failed: false,
+            connected: false,
+            lost: None,
         }
     }
 }
@@ -76,7 +92,6 @@ impl From<CallAction> for Instruction {
 /// What a client needs to know of a WebRTC call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Session {
-    #[serde(skip)]
     pub(super) id: MessageId,
     /// The contact's device. A caller knows it from the answer.
     #[serde(skip)]

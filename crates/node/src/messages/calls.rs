@@ -36,6 +36,8 @@ pub(super) struct Calls {
     tracks: Tracks,
     outgoing: bool,
     answered: Option<Millis>,
+    /// When the media of a WebRTC call began to flow.
+    connected: Option<Millis>,
     ended: Vec<Ended>,
     pub(super) signals: webrtc::Signals,
     pub(super) is_tor_only: bool,
@@ -63,6 +65,7 @@ impl Calls {
 
     fn begin(&mut self, contact: Peer, state: CallState, keys: BTreeSet<ToxKey>, now: Millis) {
         (self.keys, self.outgoing, self.answered) = (keys, state == CallState::Calling, None);
+        self.connected = None;
         let remote = Tracks::default();
         let quality = Quality::BEST;
         self.view = Some(CallView {
@@ -102,9 +105,11 @@ impl Calls {
         let Some(view) = &mut self.view else { return };
         (view.state, view.outcome) = (CallState::Ended, Some(outcome));
         (self.keys, self.client) = (BTreeSet::new(), None);
-        let seconds = self
-            .answered
-            .map_or(0, |start| now.saturating_sub(start) / 1_000) as u32;
+        let start = match view.session {
+            Some(_) => self.connected,
+            None => self.answered,
+        };
+        let seconds = start.map_or(0, |start| now.saturating_sub(start) / 1_000) as u32;
         self.ended.push(Ended {
             peer: view.contact,
             id: view.session.as_ref().map(|session| session.id),
@@ -139,6 +144,8 @@ impl Calls {
             action,
             sdp,
             failed,
+            connected,
+            lost,
         }: Instruction,
     ) -> Result<(), CallError> {
         let owns = self
@@ -181,11 +188,13 @@ impl Calls {
             (CallAction::Update { tracks }, state) if owns => {
                 sdp.map_or(Ok(()), |sdp| self.describe(sdp))?;
                 self.tracks = tracks;
+                self.connected = self.connected.or(connected.then_some(here.now));
                 self.signal_state(here.now);
                 if state == CallState::Active {
                     self.send(link, CallCommand::Update(tracks));
                 }
             }
+            (CallAction::HangUp, _) if let Some(lost) = lost => self.end_lost(lost, here.now),
             (CallAction::HangUp, _) if failed && owns => self.fail(link, here.now),
             (CallAction::HangUp, state) if state != CallState::Ended => {
                 self.hang_up(link, here.now)

@@ -185,7 +185,12 @@ pub(crate) struct CallSocket(pub(crate) WebSocket<TcpStream>);
 
 impl CallSocket {
     pub(crate) fn open(node: &Node) -> Self {
-        let guest = Guest::enter(&node.app);
+        Self::of_app(&node.app)
+    }
+
+    /// Opens it with a link that signs in to the app.
+    pub(crate) fn of_app(link: &str) -> Self {
+        let guest = Guest::enter(link);
         let program = Program::new(
             &guest,
             &[("name", "calls"), ("writes", "1"), ("messages", "1")],

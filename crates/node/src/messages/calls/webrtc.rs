@@ -11,7 +11,7 @@ use ourspace_store::{CallOutcome, CallRecord};
 
 use super::{Calls, Ended, RING_TIMEOUT};
 use crate::messages::{
-    call_client::{CallClient, CallError, CallState, Session},
+    call_client::{CallClient, CallError, CallState, LostCall, Session},
     history::Device,
     link::Link,
     outbox::{Here, Outgoing},
@@ -307,6 +307,25 @@ impl Calls {
         };
         self.begin_session(contact, session, now);
         self.update(|view| view.remote = tracks);
+    }
+
+    /// Tells the contact that a call of the node's last run has ended, and records it.
+    pub(super) fn end_lost(&mut self, lost: LostCall, now: Millis) {
+        let (reason, outcome) = match lost.answered {
+            true => (Reason::Failed, CallOutcome::Failed),
+            false => (Reason::Canceled, CallOutcome::Unanswered),
+        };
+        self.signals
+            .put(lost.contact, lost.id, Phase::End { reason }, now);
+        self.ended.push(Ended {
+            peer: Peer::Account(lost.contact),
+            id: Some(lost.id),
+            is_outgoing: lost.caller,
+            record: CallRecord {
+                outcome,
+                seconds: 0,
+            },
+        });
     }
 
     fn miss(&mut self, contact: Account, id: MessageId) {

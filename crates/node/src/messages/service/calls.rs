@@ -14,12 +14,11 @@ impl Service<'_> {
         client: CallClient,
         instruction: Instruction,
     ) -> Result<(), CallError> {
-        if let CallAction::Call {
-            contact: Peer::Account(contact),
-            ..
-        } = instruction.action
-            && instruction.sdp.is_some()
-        {
+        let signaled = match instruction.action {
+            CallAction::Call { contact, .. } if instruction.sdp.is_some() => contact.account(),
+            _ => instruction.lost.map(|lost| lost.contact),
+        };
+        if let Some(contact) = signaled {
             let may_call = || {
                 self.here
                     .may_call(self.home.store().read()?.private()?, contact)
