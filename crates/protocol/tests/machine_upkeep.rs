@@ -246,12 +246,16 @@ fn stale_provider_records_do_not_suppress_providing_forever() {
 #[test]
 fn revocation_bypasses_the_put_rate_limit() {
     let mut upkeep = following(1);
-    upkeep.published(account(0), START);
-    let now = START + MINUTE;
-    run(&mut upkeep, now, 0, 1);
-    assert!(upkeep.published(account(0), now) > Some(now + MINUTE));
+    // Twenty posts in a row are put at once.
+    for number in 0..20 {
+        let now = START + number * 2 * SECOND;
+        assert_eq!(upkeep.published(account(0), now), Some(now));
+        run(&mut upkeep, now + 2 * SECOND, 3, 1);
+    }
+    let now = START + 40 * SECOND;
+    assert!(upkeep.published(account(0), now) >= Some(START + MINUTE));
     upkeep.revoked(account(0), now);
-    let done = run(&mut upkeep, now + MINUTE, 0, 1);
+    let done = run(&mut upkeep, now + 2 * SECOND, 0, 1);
     assert_eq!(count(&done, |task| matches!(task, Task::Put(_))), 1);
 }
 

@@ -12,6 +12,7 @@ mod feed_tree;
 mod golden_feed;
 mod golden_looks;
 mod machine_density;
+mod machine_dht;
 mod machine_lookup;
 mod machine_mailbox;
 mod machine_push;

@@ -23,7 +23,7 @@ const MIN_SAMPLE: usize = 6;
 /// Number of estimates retained.
 const SAMPLES: usize = 15;
 /// Probe intervals after and before the first [`EARLY_PROBES`] probes.
-const PROBE_INTERVAL: Millis = 60 * 60 * 1000;
+const PROBE_INTERVAL: Millis = 3 * 60 * 60 * 1000;
 const EARLY_INTERVAL: Millis = 60 * 1000;
 const EARLY_PROBES: usize = 3;
 /// Additional lookups that cover a region.
@@ -57,6 +57,11 @@ impl Spacing {
     #[must_use]
     pub fn expected(self, distance: &Key) -> f64 {
         fraction(distance) / self.0
+    }
+
+    /// The distance within which `wanted` nodes are expected, as its first 128 bits.
+    pub(super) fn radius(self, wanted: usize) -> u128 {
+        (self.0 * wanted as f64 * 2_f64.powi(128)) as u128
     }
 
     /// Whether `node` is in the region around `place` expected to contain `wanted` nodes.
@@ -119,7 +124,7 @@ pub fn nearer(own: &Key, position: &Key, known: &[Key], spacing: Option<Spacing>
 }
 
 /// Finds an unpredictable key whose hash shares its first `bits` bits with `part`.
-fn key_within(part: &Key, bits: usize, seed: u64) -> Option<Key> {
+pub(super) fn key_within(part: &Key, bits: usize, seed: u64) -> Option<Key> {
     let mut key = sha256(&[part.as_slice(), &seed.to_le_bytes()].concat());
     for number in 0..TRIES {
         key[..8].copy_from_slice(&number.to_le_bytes());

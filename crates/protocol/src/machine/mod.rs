@@ -8,6 +8,8 @@ pub mod contact_entries;
 #[doc(hidden)]
 pub mod deadlines;
 pub mod density;
+#[doc(hidden)]
+pub mod dht;
 pub mod leases;
 pub mod lookup;
 pub mod mailbox;

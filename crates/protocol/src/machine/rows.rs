@@ -270,6 +270,14 @@ impl Rows {
         }
     }
 
+    /// Restarts an entry's time until it expires.
+    #[doc(hidden)]
+    pub fn renew(&mut self, key: &Key, now: Millis) {
+        if let Some(row) = self.rows.get_mut(key) {
+            row.touched = row.touched.max(now);
+        }
+    }
+
     fn touch(&mut self, key: &Key, situation: Situation) {
         if let Some(row) = self.rows.get_mut(key) {
             row.touched = row.touched.max(situation.now);

@@ -1,12 +1,12 @@
 //! Periodic DHT maintenance, which keeps an account's records available while any node follows it.
 //!
-//! An entry is published when there is a new record, at most every ten minutes. Otherwise it is
+//! An entry is published when there is a new record, within a rate limit. Otherwise it is
 //! only looked up, and republished if fewer than half of its replicas have it. The more followers
 //! an account has, the less likely each is to republish, so per-node traffic does not grow with the
 //! swarm. Likewise, 20 provider records are enough; other nodes publish theirs only once those
 //! providers are gone.
 //!
-//! Each operation costs about 20 queries, so a node with hundreds of follows must spread them out.
+//! Each operation costs several dials, so a node with hundreds of follows must spread them out.
 //! Provider searches wait until known peers have had time to send their subscriptions. A node
 //! connected to one provider already receives announcements and has a day to find more. Provider
 //! records are published gradually, since those from the previous run are still stored.
@@ -15,21 +15,21 @@
 //! are, and a peer's hint of an author's return starts a search early.
 
 mod provide_queue;
+mod put_limit;
 mod query_queue;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::{
     provide_queue::{ProvideQueue, START_DELAY},
+    put_limit::PutLimit,
     query_queue::QueryQueue,
 };
 use super::{deadlines::Deadlines, rng::Rng};
 use crate::{account::Account, backoff::Backoff, time::Millis};
 
-/// Minimum interval between puts of one entry.
+/// Minimum interval between two walks that store one entry. Puts in between go to the nodes that the last has found.
 pub const PUT_AGAIN: Millis = 10 * 60 * 1000;
-/// Time allowed for a put to reach the replicas. A lookup that ends sooner may have raced it.
-const PUT_GRACE: Millis = 60_000;
 /// Interval between checks of an entry (at least half of it after jitter), without and with a
 /// connected follower that also checks it.
 const LOOKUP_INTERVAL: Millis = 12 * 60 * 60 * 1000;
@@ -41,7 +41,11 @@ const MAX_BACKOFF: Millis = 4 * 60 * 60 * 1000;
 /// With more absent accounts than `FEW_ABSENT`, their retries are about `RETRY_GAP` apart.
 const FEW_ABSENT: u64 = 64;
 const RETRY_GAP: Millis = 30_000;
-/// Retries that are exempt from that: of a new follow, and of an account that was just online.
+/// With more absent accounts than `MANY_FEEDS`, a retry's backoff grows by this many doublings, and an account is
+/// looked up with at most one retry in `RETRY_LOOKUP_INTERVAL`.
+const STEEP_BACKOFF: u32 = 3;
+const RETRY_LOOKUP_INTERVAL: Millis = 30 * 60 * 1000;
+/// Retries that are exempt from all that: of a new follow, and of an account that was just online.
 const NEW_RETRIES: u32 = 8;
 const RECENT_RETRIES: u32 = 2;
 /// Time allowed for a search and for dialing the providers that it finds.
@@ -98,9 +102,11 @@ pub enum Task {
 #[derive(Clone, Copy, Debug, Default)]
 struct FeedState {
     own: bool,
-    put: Option<Millis>,
+    puts: PutLimit,
     /// Retries left that only the account's own backoff delays.
     quick_retries: u32,
+    /// The last lookup that a search has caused.
+    retry_lookup: Millis,
     /// No hint is taken before this time.
     next_hint: Millis,
     /// Number of searches since a provider was last connected.
@@ -217,11 +223,7 @@ impl Upkeep {
 
     /// Schedules a put for a new record and returns its time.
     pub fn published(&mut self, account: Account, now: Millis) -> Option<Millis> {
-        let at = self
-            .accounts
-            .get(&account)?
-            .put
-            .map_or(now, |put| now.max(put + PUT_AGAIN));
+        let at = self.accounts.get(&account)?.puts.next(now);
         Some(self.puts.hasten(account, at))
     }
 
@@ -276,8 +278,7 @@ impl Upkeep {
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
-        let under_way = care.put.is_some_and(|put| now < put + PUT_GRACE);
-        if holders * 2 < wanted && likely && !under_way {
+        if holders * 2 < wanted && likely && !care.puts.is_under_way(now) {
             self.published(account, now);
         }
     }
@@ -365,7 +366,7 @@ impl Upkeep {
             && let Some(account) = self.puts.pop_due(now)
             && let Some(care) = self.accounts.get_mut(&account)
         {
-            care.put = Some(now);
+            care.puts.count(now);
             tasks.push(Task::Put(account));
         }
         while let Some(account) = self.fallbacks.pop_due(now) {
@@ -389,7 +390,9 @@ impl Upkeep {
             };
             self.lookups
                 .set(account, now + pause / 2 + self.rng.below(pause));
-            tasks.push(Task::Look(account));
+            if self.is_my_turn(account, members(account)) {
+                tasks.push(Task::Look(account));
+            }
         }
         self.pace(now, &mut tasks);
         self.say(now, members, &mut tasks);
@@ -397,6 +400,16 @@ impl Upkeep {
             self.pause = now + BATCH_GAP;
         }
         tasks
+    }
+
+    /// Whether to make a lookup that is due. Connected followers report new records, and share the checks of the entry.
+    fn is_my_turn(&mut self, account: Account, members: usize) -> bool {
+        let is_own = self.accounts.get(&account).is_some_and(|care| care.own);
+        is_own
+            || self
+                .rng
+                .below(members.min(TARGET_PROVIDERS as usize) as u64)
+                == 0
     }
 
     /// Passes searches and lookups through the backlog, except for accounts with quick retries.
@@ -421,7 +434,11 @@ impl Upkeep {
         let first = !care.searched && members > 0;
         care.searched = true;
         care.accompanied = members > 0;
-        let backoff = Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(care.searches);
+        let is_one_of_many = care.quick_retries == 0 && self.absent > MANY_FEEDS;
+        let steps = care
+            .searches
+            .saturating_mul(if is_one_of_many { STEEP_BACKOFF } else { 1 });
+        let backoff = Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(steps);
         let pause = if care.accompanied {
             TOP_UP_INTERVAL
         } else if care.quick_retries > 0 {
@@ -433,11 +450,14 @@ impl Upkeep {
         let least = if first { 0 } else { pause / 2 };
         self.searches
             .set(account, now + least + self.rng.below(pause));
-        if members == 0 && care.searches > 0 {
+        let may_look = !is_one_of_many || now.abs_diff(care.retry_lookup) >= RETRY_LOOKUP_INTERVAL;
+        if members == 0 && may_look && care.searches > 0 {
             // The providers from the last search are unreachable.
+            care.retry_lookup = now;
             self.lookups.set(account, 0);
-        } else if members == 0 && pause > backoff {
+        } else if members == 0 && may_look && pause > backoff {
             // They may be, and no retry will show that soon.
+            care.retry_lookup = now;
             self.fallbacks.set(account, now + DIAL_TIME);
         }
         care.searches = if care.accompanied {
