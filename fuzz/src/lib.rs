@@ -132,6 +132,10 @@ pub const TARGETS: &[Target] = &[
         run: network::doh,
     },
     Target {
+        name: "kademlia",
+        run: network::kademlia,
+    },
+    Target {
         name: "range",
         run: network::range,
     },

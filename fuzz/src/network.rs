@@ -98,6 +98,12 @@ pub fn doh(bytes: &[u8]) {
     assert!(ourspace_dns::doh_texts(bytes).unwrap_or_default().len() <= 32);
 }
 
+/// A DHT request or response, of which at most 40 nodes with 8 addresses each are taken.
+pub fn kademlia(bytes: &[u8]) {
+    let message = ourspace_p2p::first_dht_message(bytes);
+    assert!(message.is_none_or(|(_, addresses)| addresses <= 320));
+}
+
 /// A request for a range of a block, or the response.
 pub fn range(bytes: &[u8]) {
     if let Some(length) = ourspace_p2p::first_range(bytes) {

@@ -8,20 +8,18 @@ use libp2p::{
     connection_limits::{self, ConnectionLimits},
     dcutr, identify,
     identity::Keypair,
-    kad, ping, relay,
+    ping, relay,
     swarm::{NetworkBehaviour, behaviour::toggle::Toggle},
 };
 use ourspace_platform::IN_BROWSER;
-use ourspace_protocol::{host, machine::rng::Rng, succession};
+use ourspace_protocol::{hash::sha256, host, machine::rng::Rng, succession};
 
 use crate::{
     NodeError,
     address_book::AddressBook,
     autonat, bitswap, bytes_protocol,
     config::{Config, Ipfs, Switches},
-    dht,
-    dht::{Guarded, RowStore},
-    gittorrent,
+    dht, gittorrent,
     identify_filter::Identify,
     peer_list, peer_protocol, ranges,
     relay_client::RelayClient,
@@ -78,7 +76,7 @@ pub(crate) struct Behaviour {
     pub(crate) successions: bytes_protocol::Behaviour,
     pub(crate) hosts: bytes_protocol::Behaviour,
     pub(crate) peer_exchange: bytes_protocol::Behaviour,
-    pub(crate) rows: Guarded,
+    pub(crate) rows: dht::Behaviour,
     pub(crate) ipfs: Toggle<dht::ipfs::Behaviour>,
     pub(crate) peer_protocol: peer_protocol::Behaviour,
     pub(crate) bitswap: bitswap::Behaviour,
@@ -149,7 +147,7 @@ impl Behaviour {
             hosts: bytes_protocol::behaviour("/ourspace/host/1", host::LARGE_MESSAGE_BYTES),
             peer_exchange: bytes_protocol::behaviour("/ourspace/peers/1", peer_list::MAX_BYTES),
             contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
-            rows: rows(own, config, tor_only),
+            rows: dht::Behaviour::new(own, config, tor_only, secret_rng(config)),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),
             peer_protocol: peer_protocol::Behaviour::default(),
             bitswap: bitswap::Behaviour::new(config.blocks.clone(), bitswap_limits(config)),
@@ -227,24 +225,10 @@ fn bitswap_limits(config: &Config) -> bitswap::Limits {
     limits
 }
 
-fn rows(own: PeerId, config: &Config, tor_only: bool) -> Guarded {
-    let store = RowStore::new(
-        own,
-        config.budget.rows,
-        config.shelf.clone(),
-        config.clock.clone(),
-    );
-    let mut settings = dht::config(dht::NAME, config.budget.replicas);
-    if tor_only {
-        dht::allow_for_tor(&mut settings);
-    }
-    let mut kademlia = kad::Behaviour::with_config(own, store, settings);
-    kademlia.set_mode(Some(if IN_BROWSER {
-        kad::Mode::Client
-    } else {
-        kad::Mode::Server
-    }));
-    Guarded::new(kademlia, &own)
+/// For choices that other nodes must not predict.
+fn secret_rng(config: &Config) -> Rng {
+    let hash = sha256(&[&config.seed[..], &(config.clock)().to_le_bytes()].concat());
+    Rng::new(u64::from_le_bytes(std::array::from_fn(|at| hash[at])))
 }
 
 /// A seed for choices that need not be secret.

@@ -65,6 +65,7 @@ mod websocket_transport;
 
 pub use address::{check_address, external_addresses, onion_of_address};
 pub use config::{Budget, Clock, Config, Ipfs, Switches};
+pub use dht::wire::first_dht_message;
 #[cfg(not(target_os = "wasi"))]
 pub use dns::dnsaddr_record;
 pub use error::NodeError;

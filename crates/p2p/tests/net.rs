@@ -67,7 +67,7 @@ async fn dht_put_does_not_wait_for_an_unresponsive_node() {
         .await;
     nodes[0].node.publish(news(&author, now() + 1)).await;
     until("the row", async || status(1).await.rows == 1).await;
-    let looked_up = status(0).await.counts.get("queries_for_nodes").copied();
+    let looked_up = status(0).await.counts.get("queries_to_put_rows").copied();
     assert_eq!(looked_up, None, "the lookup has ended before");
 }
 

@@ -1,4 +1,4 @@
-//! The contact DHT (spec 14.4): a second Kademlia instance, with its own routing table, record
+//! The contact DHT (spec 14.4): an instance of libp2p's Kademlia, with its own routing table, record
 //! store and quotas. Nodes that do not announce its protocol are never asked.
 
 use std::{
@@ -7,6 +7,7 @@ use std::{
     iter,
     num::NonZeroUsize,
     sync::Arc,
+    time::Duration,
 };
 
 use libp2p::{
@@ -26,7 +27,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    Guarded,
+    Guarded, REQUEST_TIMEOUT, TOR_SLOWNESS,
     rate_limit::{Budgeted, Budgets},
 };
 use crate::config::Clock;
@@ -34,6 +35,8 @@ use crate::config::Clock;
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/contacts/kad/1.0.0");
 /// The number of nodes that store an entry.
 pub(crate) const REPLICAS: NonZeroUsize = NonZeroUsize::MIN.saturating_add(9);
+const PARALLELISM: NonZeroUsize = NonZeroUsize::MIN.saturating_add(7);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The largest value: all entries of a key, one after the other.
 pub(crate) const VALUE_BYTES: usize = ENTRIES_PER_KEY * ENTRY_BYTES;
 /// How often expired entries are removed.
@@ -43,18 +46,22 @@ const EXPIRY_INTERVAL: Millis = 3_600_000;
 pub(crate) type Behaviour = Guarded<EntryStore>;
 
 pub(crate) fn behaviour(own: PeerId, clock: Clock, tor_only: bool) -> Behaviour {
-    let mut config = super::config(NAME, REPLICAS);
+    let slowness = if tor_only { TOR_SLOWNESS } else { 1 };
+    let mut config = kad::Config::new(NAME);
     // The main DHT's refreshes meet peers all over the key space, and Identify adds them here.
     config
-        .set_kbucket_size(kad::K_VALUE)
+        .set_replication_factor(REPLICAS)
+        .set_parallelism(PARALLELISM)
+        .set_query_timeout(QUERY_TIMEOUT * slowness)
+        .set_substreams_timeout(REQUEST_TIMEOUT * slowness)
+        .set_record_ttl(None)
+        .set_replication_interval(None)
+        .set_publication_interval(None)
+        .set_provider_publication_interval(None)
         .set_kbucket_inserts(kad::BucketInserts::Manual)
         .set_periodic_bootstrap_interval(None)
-        .disjoint_query_paths(false)
         .set_max_packet_size(VALUE_BYTES + 16 * 1024)
         .set_caching(kad::Caching::Disabled);
-    if tor_only {
-        super::allow_for_tor(&mut config);
-    }
     let mut kademlia = kad::Behaviour::with_config(own, EntryStore::new(own, clock), config);
     kademlia.set_mode(Some(kad::Mode::Server));
     Guarded::new(kademlia, &own)

@@ -1,4 +1,5 @@
-//! Kademlia that rate limits inbound requests, and tells its store which peer sent each.
+//! libp2p's Kademlia, changed to rate limit inbound requests, tell its store which peer sent each, and send nothing of
+//! its own accord.
 
 use std::{
     ops::{Deref, DerefMut},
@@ -16,26 +17,15 @@ use libp2p::{
         THandler, THandlerInEvent, THandlerOutEvent, ToSwarm,
     },
 };
-use ourspace_protocol::machine::{
-    rate::Rate,
-    rows::{Key, thin_out},
-};
+use ourspace_protocol::machine::rows::{Key, thin_out};
 
-use super::{RowStore, position, rate_limit::Budgeted, unreachable::Unreachable};
+use super::{REQUEST_RATE, position, rate_limit::Budgeted, unreachable::Unreachable};
 use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
-/// Request rate limit per IP prefix. With a sparse routing table, Kademlia scans every bucket,
-/// which takes up to a millisecond per request. A node that starts with hundreds of follows sends a
-/// burst of a thousand.
-const REQUEST_RATE: Rate = Rate {
-    burst: 2_000,
-    second: 40,
-};
-
-type Order = THandlerInEvent<kad::Behaviour<RowStore>>;
+type Order = THandlerInEvent<kad::Behaviour<kad::store::MemoryStore>>;
 
 /// Kademlia over a store with rate limits.
-pub(crate) struct Guarded<S = RowStore> {
+pub(crate) struct Guarded<S> {
     inner: kad::Behaviour<S>,
     meters: Meters,
     unreachable: Unreachable,
@@ -52,6 +42,26 @@ impl<S> Guarded<S> {
             own: position(own),
         }
     }
+}
+
+impl<S: Budgeted> Guarded<S> {
+    /// Whether a dial is left out. Between queries, Kademlia dials an old peer for each new one in a full bucket.
+    fn skips(&self, peer: PeerId) -> bool {
+        let mut queries = self.inner.iter_queries();
+        queries.all(|query| is_bootstrap(query.info()))
+            || self.unreachable.contains(peer, Instant::now())
+    }
+
+    /// Ends a query if it is the bootstrap that Kademlia starts in every small routing table.
+    fn ends_bootstrap(&mut self, id: kad::QueryId) -> bool {
+        let query = self.inner.query_mut(&id);
+        let bootstrap = query.filter(|query| is_bootstrap(query.info()));
+        bootstrap.map(|mut query| query.finish()).is_some()
+    }
+}
+
+fn is_bootstrap(query: &kad::QueryInfo) -> bool {
+    matches!(query, kad::QueryInfo::Bootstrap { .. })
 }
 
 impl<S> Deref for Guarded<S> {
@@ -146,10 +156,12 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
     ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
         loop {
             match std::task::ready!(self.inner.poll(cx)) {
+                ToSwarm::NotifyHandler {
+                    event: Order::FindNodeReq { query_id, .. },
+                    ..
+                } if self.ends_bootstrap(query_id) => {}
                 ToSwarm::Dial { opts }
-                    if opts
-                        .get_peer_id()
-                        .is_some_and(|peer| self.unreachable.contains(peer, Instant::now())) =>
+                    if opts.get_peer_id().is_some_and(|peer| self.skips(peer)) =>
                 {
                     self.inner
                         .on_swarm_event(FromSwarm::DialFailure(DialFailure {

@@ -1,68 +1,42 @@
-//! The OurSpace DHT: libp2p Kademlia with a custom record store.
-//!
-//! [`store`] holds DHT entries and provider records. It verifies and merges in `put`, so nothing
-//! invalid is acknowledged. [`Guarded`] tells the store which peer's request is being handled,
-//! which Kademlia does not. [`ipfs`] and [`contacts`] are separate DHTs.
+//! The DHTs. [`Behaviour`] is OurSpace's own, which speaks libp2p's Kademlia protocol, and whose [`store`] verifies
+//! and merges before it acknowledges. [`ipfs`] and [`contacts`] are libp2p's Kademlia.
 
+mod behaviour;
 pub(crate) mod contacts;
+mod directory;
 mod guarded;
+mod handler;
 pub(crate) mod ipfs;
 mod providers;
 mod rate_limit;
+mod server;
 mod store;
 mod unreachable;
+pub(crate) mod wire;
 
-pub(crate) use self::{guarded::Guarded, store::RowStore};
+pub(crate) use self::{
+    behaviour::{Behaviour, Event},
+    guarded::Guarded,
+    store::RowStore,
+};
 
-use std::{num::NonZeroUsize, time::Duration};
+use std::time::Duration;
 
-use libp2p::{Multiaddr, PeerId, StreamProtocol, kad, multiaddr::Protocol};
-use ourspace_protocol::limits;
+use libp2p::{Multiaddr, PeerId, StreamProtocol, multiaddr::Protocol};
+use ourspace_protocol::machine::rate::Rate;
 
 /// The protocol ID of the OurSpace DHT.
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/kad/1.0.0");
 
-/// Timeout for a whole query.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for one request, after which the peer is skipped.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// Routing table refresh interval. A refresh costs one lookup per bucket. This is enough in a
-/// simulation where half the nodes leave within two hours (docs/development/SCALE.md).
-const REFRESH: Duration = Duration::from_secs(60 * 60);
-/// Republish interval for provider records, which expire after two days.
-const REPROVIDE_INTERVAL: Duration = Duration::from_secs(36 * 60 * 60);
-const PROVIDER_TTL: Duration = Duration::from_secs(48 * 60 * 60);
-
-/// Kademlia configuration. Built-in republishing is off, since an account's followers republish its
-/// entry by OurSpace's own rules.
-pub(crate) fn config(name: StreamProtocol, replicas: NonZeroUsize) -> kad::Config {
-    let mut config = kad::Config::new(name);
-    let parallel = replicas.min(NonZeroUsize::MIN.saturating_add(7));
-    config
-        .set_replication_factor(replicas)
-        .set_kbucket_size(replicas)
-        .set_parallelism(parallel)
-        .disjoint_query_paths(true)
-        .set_query_timeout(QUERY_TIMEOUT)
-        .set_substreams_timeout(REQUEST_TIMEOUT)
-        .set_max_packet_size(limits::ROW_BYTES + 16 * 1024)
-        .set_record_ttl(None)
-        .set_replication_interval(None)
-        .set_publication_interval(None)
-        .set_provider_record_ttl(Some(PROVIDER_TTL))
-        .set_provider_publication_interval(Some(REPROVIDE_INTERVAL))
-        .set_periodic_bootstrap_interval(Some(REFRESH))
-        .set_caching(kad::Caching::Enabled {
-            max_peers: u16::try_from(replicas.get()).unwrap_or(u16::MAX),
-        });
-    config
-}
-
-/// Triples the timeouts, since every step of a query through Tor may need a new circuit.
-pub(crate) fn allow_for_tor(config: &mut kad::Config) {
-    config.set_query_timeout(QUERY_TIMEOUT * 3);
-    config.set_substreams_timeout(REQUEST_TIMEOUT * 3);
-}
+/// The factor for timeouts through Tor, where every step of a query may need a new circuit.
+const TOR_SLOWNESS: u32 = 3;
+/// Request rate limit per IP prefix. A node that starts with hundreds of follows sends a burst of a thousand.
+const REQUEST_RATE: Rate = Rate {
+    burst: 2_000,
+    second: 40,
+};
 
 /// Whether an address is loopback.
 pub(crate) fn is_here(address: &Multiaddr) -> bool {

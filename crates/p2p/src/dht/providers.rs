@@ -1,7 +1,6 @@
 //! A bounded store of provider records that is fair to new providers.
 
 use std::{
-    borrow::Cow,
     collections::{HashMap, VecDeque},
     time::Instant,
 };
@@ -104,10 +103,6 @@ impl Providers {
         all.filter(|record| !record.is_expired(now))
             .cloned()
             .collect()
-    }
-
-    pub(super) fn own(&self) -> impl Iterator<Item = Cow<'_, ProviderRecord>> {
-        self.own.values().map(Cow::Borrowed)
     }
 
     pub(super) fn remove(&mut self, key: &RecordKey, peer: &PeerId) {

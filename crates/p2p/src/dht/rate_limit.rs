@@ -75,7 +75,8 @@ impl Budgets {
         may
     }
 
-    fn take(&mut self, peer: PeerId, now: Millis) -> bool {
+    /// Charges a peer for one entry and returns whether it may be verified.
+    pub(super) fn take(&mut self, peer: PeerId, now: Millis) -> bool {
         let part = self.places.get(&peer).copied();
         // An entry over the peer's limit is not charged to its IP prefix.
         self.peers.take(peer, now) && part.is_none_or(|part| self.parts.take(part, now))

@@ -1,13 +1,14 @@
-//! The Kademlia record store for DHT entries and provider records.
+//! The DHT entries and provider records that a node stores.
 
-use std::{borrow::Cow, collections::BTreeSet, iter, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use libp2p::{
-    PeerId,
-    kad::{
-        ProviderRecord, Record, RecordKey,
-        store::{Error, RecordStore, Result},
-    },
+    Multiaddr, PeerId,
+    kad::{ProviderRecord, RecordKey},
 };
 use ourspace_protocol::{
     machine::{
@@ -17,22 +18,16 @@ use ourspace_protocol::{
     seams::DhtStore,
 };
 
-use super::{
-    key_position, position,
-    providers::Providers,
-    rate_limit::{Budgeted, Budgets},
-};
+use super::{key_position, position, providers::Providers, rate_limit::Budgets};
 use crate::config::Clock;
 
-/// Maximum queued rejections.
-const REFUSALS: usize = 256;
+const PROVIDER_TTL: Duration = Duration::from_secs(48 * 60 * 60);
 
-/// A rejected DHT entry.
+/// Why another node's entry was not stored.
 #[derive(Debug)]
-pub(crate) struct Refused {
-    /// The sender, or `None` for a local entry.
-    pub(crate) peer: Option<PeerId>,
-    pub(crate) why: RowRefusal,
+pub(super) enum Refused {
+    OverBudget,
+    Entry(RowRefusal),
 }
 
 /// A node's DHT entries and provider records.
@@ -42,14 +37,9 @@ pub(crate) struct RowStore {
     providers: Providers,
     shelf: Option<Arc<dyn DhtStore>>,
     clock: Clock,
-    /// Keyspace positions of known nodes.
-    known: Vec<Key>,
-    /// Estimated keyspace distance between nodes.
-    spacing: Option<Spacing>,
     /// Keys of the accounts that this node follows publicly.
     followed: BTreeSet<Key>,
-    budgets: Budgets,
-    refused: Vec<Refused>,
+    pub(super) budgets: Budgets,
     /// The saved entries that have yet to be verified.
     unloaded: std::collections::BTreeMap<Key, Vec<u8>>,
 }
@@ -69,11 +59,8 @@ impl RowStore {
             unloaded: shelf.iter().flat_map(|shelf| shelf.load()).collect(),
             shelf,
             clock,
-            known: Vec::new(),
-            spacing: None,
             followed: BTreeSet::new(),
             budgets: Budgets::default(),
-            refused: Vec::new(),
         };
         store.load_more();
         store
@@ -106,12 +93,6 @@ impl RowStore {
         }
     }
 
-    /// Updates the known nodes and the estimated distance between nodes.
-    pub(crate) fn set_known(&mut self, known: Vec<Key>, spacing: Option<Spacing>) {
-        self.known = known;
-        self.spacing = spacing;
-    }
-
     /// Sets whether the account with this key is followed publicly.
     pub(crate) fn set_followed(&mut self, key: Key, followed: bool) {
         match followed {
@@ -120,18 +101,15 @@ impl RowStore {
         };
     }
 
-    /// Drains the queued rejections.
-    pub(crate) fn take_refused(&mut self) -> Vec<Refused> {
-        std::mem::take(&mut self.refused)
-    }
-
-    /// Returns and resets the number of entries dropped by rate limiting.
-    pub(crate) fn take_over_budget(&mut self) -> u64 {
-        std::mem::take(&mut self.budgets.refused)
-    }
-
     /// The DHT entry for a key.
     pub(crate) fn row(&self, key: &Key) -> Option<&[u8]> {
+        self.rows.get(key)
+    }
+
+    /// The same for another node. An entry that is asked for does not expire.
+    pub(super) fn serve(&mut self, key: &Key) -> Option<&[u8]> {
+        self.load(*key);
+        self.rows.renew(key, (self.clock)());
         self.rows.get(key)
     }
 
@@ -155,11 +133,17 @@ impl RowStore {
     }
 
     /// Accepts an entry, persisting it before it is acknowledged.
-    pub(crate) fn take(&mut self, key: Key, value: &[u8]) -> std::result::Result<Put, RowRefusal> {
+    pub(super) fn take(
+        &mut self,
+        key: Key,
+        value: &[u8],
+        known: &[Key],
+        spacing: Option<Spacing>,
+    ) -> Result<Put, RowRefusal> {
         self.load(key);
         let own = position(&self.own);
         let row = key_position(&key);
-        let nearer = density::nearer(&own, &row, &self.known, self.spacing);
+        let nearer = density::nearer(&own, &row, known, spacing);
         let situation = Situation {
             now: (self.clock)(),
             nearer,
@@ -177,77 +161,37 @@ impl RowStore {
         }
         Ok(put)
     }
-}
 
-impl Budgeted for RowStore {
-    fn budgets(&mut self) -> &mut Budgets {
-        &mut self.budgets
-    }
-}
-
-/// Returns `None` for a key that cannot belong to a DHT entry.
-fn key(key: &RecordKey) -> Option<Key> {
-    key.as_ref().try_into().ok()
-}
-
-impl RecordStore for RowStore {
-    type RecordsIter<'a> = iter::Empty<Cow<'a, Record>>;
-    type ProvidedIter<'a> = Box<dyn Iterator<Item = Cow<'a, ProviderRecord>> + 'a>;
-
-    fn get(&self, k: &RecordKey) -> Option<Cow<'_, Record>> {
-        let row = self.rows.get(&key(k)?)?;
-        Some(Cow::Owned(Record {
-            key: k.clone(),
-            value: row.to_vec(),
-            publisher: None,
-            expires: None,
-        }))
-    }
-
-    fn put(&mut self, record: Record) -> Result<()> {
-        let key = key(&record.key).ok_or(Error::ValueTooLarge)?;
-        if !self.budgets.take_one((self.clock)()) {
-            return Err(Error::MaxRecords);
+    /// The same for another node's entry, within that node's rate limit.
+    pub(super) fn put(
+        &mut self,
+        sender: PeerId,
+        key: Key,
+        value: &[u8],
+        known: &[Key],
+        spacing: Option<Spacing>,
+    ) -> Result<(), Refused> {
+        if !self.budgets.take(sender, (self.clock)()) {
+            return Err(Refused::OverBudget);
         }
-        match self.take(key, &record.value) {
-            Ok(_) => Ok(()),
-            Err(why) => {
-                if self.refused.len() < REFUSALS {
-                    let peer = self.budgets.sender;
-                    self.refused.push(Refused { peer, why });
-                }
-                // The variant is irrelevant: any error suppresses the acknowledgment.
-                Err(Error::MaxRecords)
-            }
-        }
+        self.take(key, value, known, spacing)
+            .map(drop)
+            .map_err(Refused::Entry)
     }
 
-    fn remove(&mut self, k: &RecordKey) {
-        if let Some(key) = key(k) {
-            self.forget(&key);
-        }
-    }
-
-    /// Empty, so that Kademlia does not replicate entries; OurSpace has its own rules for that.
-    fn records(&self) -> Self::RecordsIter<'_> {
-        iter::empty()
-    }
-
-    fn add_provider(&mut self, record: ProviderRecord) -> Result<()> {
+    pub(super) fn add_provider(&mut self, key: Key, provider: PeerId, addresses: Vec<Multiaddr>) {
+        let record = ProviderRecord {
+            key: RecordKey::new(&key),
+            provider,
+            expires: Some(Instant::now() + PROVIDER_TTL),
+            addresses,
+        };
         self.providers.add(record, &self.own);
-        Ok(())
     }
 
-    fn providers(&self, key: &RecordKey) -> Vec<ProviderRecord> {
-        self.providers.of(key)
-    }
-
-    fn provided(&self) -> Self::ProvidedIter<'_> {
-        Box::new(self.providers.own())
-    }
-
-    fn remove_provider(&mut self, key: &RecordKey, peer: &PeerId) {
-        self.providers.remove(key, peer);
+    /// The provider records of a key, the newest first.
+    pub(super) fn providers(&self, key: &Key) -> impl Iterator<Item = ProviderRecord> + use<> {
+        self.providers.of(&RecordKey::new(key)).into_iter().rev()
     }
 }
 
@@ -258,11 +202,11 @@ mod tests {
 
     use super::*;
 
-    fn row(author: &TestKey) -> Record {
+    fn row(author: &TestKey) -> Vec<u8> {
         let mut value = Writer::new();
         value.array(1);
         value.bytes(&sign_record(record(author), None, author).to_bytes());
-        Record::new(key_of(author.address()).to_vec(), value.finish())
+        value.finish()
     }
 
     #[test]
@@ -271,11 +215,11 @@ mod tests {
         let authors = (0..100).map(|number| TestKey::named(&number.to_string()));
         store
             .unloaded
-            .extend(authors.map(|one| (key_of(one.address()), row(&one).value)));
+            .extend(authors.map(|one| (key_of(one.address()), row(&one))));
         let (key, value) = store.unloaded.clone().pop_last().unwrap();
         store.load_more();
         assert!(store.is_loading());
-        assert_eq!(store.take(key, &value).unwrap(), Put::Known);
+        assert_eq!(store.take(key, &value, &[], None).unwrap(), Put::Known);
         store.load_more();
         assert_eq!(store.len(), 100);
     }
@@ -290,19 +234,17 @@ mod tests {
         let honest = PeerId::random();
         let spam = row(&TestKey::named("spam"));
         let mut taken = 0;
+        let mut over_budget = 0;
         for number in 0..5_000_u32 {
-            store.budgets.sender = Some(flood);
-            let mut forged = spam.clone();
-            forged.value.extend(number.to_be_bytes());
-            drop(store.put(forged));
+            let forged = [&spam[..], &number.to_be_bytes()].concat();
+            let result = store.put(flood, [0; 32], &forged, &[], None);
+            over_budget += usize::from(matches!(result, Err(Refused::OverBudget)));
             if number % 50 == 0 {
-                store.budgets.sender = Some(honest);
                 let author = TestKey::named(&format!("author {number}"));
-                taken += usize::from(store.put(row(&author)).is_ok());
+                let key = key_of(author.address());
+                taken += usize::from(store.put(honest, key, &row(&author), &[], None).is_ok());
             }
         }
-        assert_eq!((taken, store.len()), (100, 100));
-        assert_eq!(store.take_over_budget(), 4_000);
-        assert_eq!(store.take_over_budget(), 0);
+        assert_eq!((taken, store.len(), over_budget), (100, 100, 4_000));
     }
 }

@@ -1,7 +1,6 @@
 //! Connection limit: chooses which connections to keep when over budget (decisions 0036 and 0039).
 //!
-//! In a large network the node is always over budget: each lookup leaves about 100 connections
-//! open.
+//! In a large network the node is always over budget: each lookup leaves its connections open.
 
 use std::{
     cmp::Reverse,

@@ -28,12 +28,7 @@ pub(super) use self::{
     bootstrap::{Bootstrap, cause, root_cause},
     search::Waiter,
 };
-use super::{
-    Task,
-    provide::Offers,
-    queries::{ProviderPurpose, QueryEvent},
-    routes::route,
-};
+use super::{Task, provide::Offers, routes::route};
 use crate::{
     address::{is_outside, is_supported},
     bitswap::Blocks,
@@ -361,15 +356,11 @@ impl Task {
             return;
         };
         self.count("ipfs_found", peers.len() as u64);
-        let mut heard = vec![QueryEvent::Providers(
-            peers,
-            ProviderPurpose::Session(session),
-        )];
+        self.add_session_providers(session, peers);
         if last {
             self.ipfs.lookups.remove(&query);
-            heard.push(QueryEvent::SearchOver(session));
+            self.session_search_ended(session);
         }
-        self.hear(heard);
     }
 
     /// A peer has listed its protocols and addresses; `dialled` is where this node reached it.

@@ -4,12 +4,13 @@
 use std::sync::Arc;
 
 use ourspace_protocol::{
-    account::Account, announcement::Announcement, machine::upkeep, time::Millis,
+    announcement::Announcement,
+    machine::{dht::Effort, rows, upkeep},
+    time::Millis,
 };
-use tokio::sync::oneshot;
 
-use super::{Task, queries::ProviderPurpose, swarm::row_key};
-use crate::handle::{Event, Stored};
+use super::{Task, queries::Purpose};
+use crate::handle::Event;
 
 /// Interval between maintenance ticks.
 const TICK_INTERVAL: Millis = 10_000;
@@ -17,8 +18,8 @@ const TICK_INTERVAL: Millis = 10_000;
 const ENTRY_TTL: Millis = 7 * 24 * 60 * 60 * 1000;
 /// How long DHT maintenance waits for the first peer in the routing table to connect.
 const BOOTSTRAP_DELAY: Millis = 250;
-/// DHT maintenance also waits while more queries run, because Kademlia polls all of them for each event.
-const MAX_QUERIES: usize = 64;
+/// DHT maintenance also waits while more queries run, so that their dials stay within the limit.
+const MAX_QUERIES: usize = 32;
 /// Maximum sessions tracked.
 const SESSIONS: usize = 1_024;
 
@@ -29,12 +30,11 @@ impl Task {
             let out = self.gossip.awake(now);
             self.execute(out);
         }
-        let rows = &mut self.swarm.behaviour_mut().rows;
-        let heard = self.queries.settle(rows, now);
-        self.hear(heard);
-        let is_alone = self.rows().kbuckets().all(|bucket| bucket.is_empty());
+        self.cancel_unwanted_lookups();
+        self.rows().client.awake(now);
+        let is_alone = self.rows().client.table().nodes().len() == 0;
         self.upkeep_paused = is_alone;
-        if is_alone || self.rows().iter_queries().count() > MAX_QUERIES {
+        if is_alone || self.rows().client.open_queries() > MAX_QUERIES {
             self.upkeep.wait(now + BOOTSTRAP_DELAY);
         }
         let gossip = &self.gossip;
@@ -50,7 +50,7 @@ impl Task {
         if self.reconnect.wake().is_some_and(|at| at <= now) {
             self.redial_due(now);
         }
-        self.rows().store_mut().load_more();
+        self.rows().store.load_more();
         if self.next_maintenance <= now {
             self.next_maintenance = now + TICK_INTERVAL;
             self.run_maintenance(now);
@@ -74,7 +74,6 @@ impl Task {
             upkeep::Task::Provide(_) => "upkeep_announced",
         };
         self.count(what, 1);
-        let rows = &mut self.swarm.behaviour_mut().rows;
         match task {
             upkeep::Task::Put(account) => {
                 if self
@@ -85,43 +84,29 @@ impl Task {
                     self.put_row(account, None);
                 }
             }
-            upkeep::Task::Look(account) => {
-                let heads = self.gossip.heads(account).cloned().unwrap_or_default();
-                self.queries.look_after(rows, account, heads);
-            }
+            upkeep::Task::Look(account) => self.look_up(account, Purpose::Check(account)),
             upkeep::Task::Search(account) => {
                 if self.peers.speaking() == 0 {
                     self.searched_offline.insert(account);
                 }
-                let why = ProviderPurpose::Upkeep(account);
-                self.queries.find_providers(rows, row_key(account), why);
+                self.search_mirrors(account, Purpose::Swarm(account));
             }
             upkeep::Task::Provide(account) if self.gossip.unlisted.contains(&account) => {}
             upkeep::Task::Provide(account) => {
-                if let Err(error) = rows.start_providing(row_key(account)) {
-                    tracing::debug!(%error, "could not announce as a provider");
-                }
+                let effort = match self.gossip.own() == Some(account) {
+                    true => Effort::Thorough,
+                    false => Effort::Routine,
+                };
+                self.provide(rows::key_of(account), effort);
             }
         }
     }
 
-    pub(super) fn put_row(&mut self, account: Account, tell: Option<oneshot::Sender<Stored>>) {
-        let Some(heads) = self.gossip.heads(account) else {
-            return;
-        };
-        let connected = self.peers.iter().filter(|(_, peer)| peer.speaks);
-        let connected = connected.map(|(id, _)| *id).collect();
-        let rows = &mut self.swarm.behaviour_mut().rows;
-        self.queries.put(rows, account, heads, connected, tell);
-    }
-
     fn run_maintenance(&mut self, now: Millis) {
-        self.note_known();
-        let rows = &mut self.swarm.behaviour_mut().rows;
-        self.queries.probe(rows, now);
+        self.rows().forget_addresses();
         self.forget_unasked(now);
         let before = now.saturating_sub(ENTRY_TTL);
-        self.rows().store_mut().expire(before);
+        self.rows().store.expire(before);
         self.contact_dht().store_mut().expire(now);
         self.keep_reach(now);
         self.request_peers(now);

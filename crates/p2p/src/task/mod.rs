@@ -3,6 +3,7 @@
 //! Commands and network events go in; responses and [`Event`]s come out. The protocol's state
 //! machines make the decisions, and this loop executes them.
 
+mod asks;
 mod conn_limit;
 mod contacts;
 mod external;
@@ -22,7 +23,6 @@ mod queries;
 mod ranges;
 mod reachability;
 mod reconnect;
-mod regions;
 mod relays;
 mod report;
 mod retry;
@@ -51,13 +51,13 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use self::{
+    asks::Unasked,
     gossip::{Action, Gossip},
     ipfs::Waiter,
     peers::Peers,
-    queries::Queries,
+    queries::{Purpose, Queries},
     ranges::Ranges,
     reachability::Reach,
-    regions::Unasked,
 };
 use crate::{
     NodeError,
@@ -110,7 +110,7 @@ pub struct Task {
     early_sessions: BTreeSet<u64>,
     /// Sessions that get their feed's other mirrors when they need them, or at the next tick.
     narrow_sessions: BTreeMap<u64, Account>,
-    /// Region search peers to query once they open the peer protocol.
+    /// Providers to query once they open the peer protocol.
     unasked: Vec<Unasked>,
     leases: conn_limit::Leases,
     /// Traffic on in-memory connections.
@@ -156,7 +156,7 @@ impl Task {
                 self.awake();
                 awake = Instant::now();
             }
-            let wait = if self.rows().store_mut().is_loading() {
+            let wait = if self.rows().store.is_loading() {
                 MIN_SLEEP
             } else {
                 self.until_wake()
@@ -186,7 +186,7 @@ impl Task {
     fn until_wake(&self) -> Duration {
         let wakes = [
             self.gossip.wake(),
-            self.queries.wake(),
+            self.swarm.behaviour().rows.client.wake(),
             self.upkeep.wake().filter(|_| !self.upkeep_paused),
             self.ipfs_deadline(),
             self.upnp.deadline,
@@ -211,8 +211,8 @@ impl Task {
 
     fn leave(&mut self, account: Account, now: Millis) {
         let key = rows::key_of(account);
-        self.rows().store_mut().set_followed(key, false);
-        self.rows().stop_providing(&swarm::row_key(account));
+        self.rows().store.set_followed(key, false);
+        self.rows().client.stop_providing(&key);
         self.upkeep.leave(account);
         self.offer_no_more(account);
         let out = self.gossip.leave(account, now);
@@ -248,8 +248,7 @@ impl Task {
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
             Command::Resolve(account, LookupSource::Dht, found) => {
-                let rows = &mut self.swarm.behaviour_mut().rows;
-                self.queries.look(rows, account, found);
+                self.look_up(account, Purpose::Resolve(found));
             }
             Command::Resolve(account, LookupSource::Swarm, found) => {
                 self.ask_mirrors(account, found)
@@ -286,16 +285,14 @@ impl Task {
         let mut members = self.gossip.members(account);
         members.truncate(QUERY_FANOUT);
         if members.is_empty() {
-            let rows = &mut self.swarm.behaviour_mut().rows;
-            let key = swarm::row_key(account);
-            self.queries.seek(rows, account, key, found.clone());
+            self.search_mirrors(account, Purpose::Ask(account, found.clone()));
             return self.search_ipfs(Some(account), Waiter::Records(found));
         }
         let out = self.gossip.ask(&members, account, &found);
         self.execute(out);
     }
 
-    fn rows(&mut self) -> &mut crate::dht::Guarded {
+    fn rows(&mut self) -> &mut crate::dht::Behaviour {
         &mut self.swarm.behaviour_mut().rows
     }
 
@@ -455,7 +452,7 @@ impl Task {
     fn begin_with(&mut self, address: Multiaddr) {
         self.reach.neighbours.trust(&address);
         if let Some(Protocol::P2p(peer)) = address.iter().last() {
-            self.rows().add_address(&peer, address.clone());
+            self.add_route(peer, vec![address.clone()], false);
         }
         if let Err(error) = self.swarm.dial(address) {
             tracing::debug!(%error, "could not dial peer");

@@ -1,14 +1,15 @@
 //! Transport for notices. The rest of the program decides which nodes store them and why.
 
-use libp2p::{PeerId, kad::RecordKey, multiaddr::Protocol};
+use libp2p::{PeerId, multiaddr::Protocol};
 use ourspace_protocol::{
     account::Account,
     hash::sha256,
+    machine::{dht::Effort, rows::Key},
     message::{Mail, Message},
     seams::Member,
 };
 
-use super::{Task, ipfs::Waiter, queries::ProviderPurpose, swarm::row_key};
+use super::{Task, ipfs::Waiter, queries::Purpose};
 use crate::handle::{Event, Post};
 
 impl Task {
@@ -25,24 +26,16 @@ impl Task {
             }
             Post::SeekMembers(account) => {
                 self.gossip.watch(account);
-                let rows = &mut self.swarm.behaviour_mut().rows;
-                self.queries
-                    .find_providers(rows, row_key(account), ProviderPurpose::Mail);
+                self.search_mirrors(account, Purpose::Mail);
                 if self.gossip.members(account).is_empty() {
                     self.search_ipfs(Some(account), Waiter::Mail);
                 }
             }
             Post::SeekSenders(account) => {
-                let rows = &mut self.swarm.behaviour_mut().rows;
-                self.queries
-                    .find_providers(rows, inbox_key(account), ProviderPurpose::Mail);
+                self.poll_inbox(inbox_key(account), self.gossip.own() == Some(account));
             }
-            Post::Word(account, true) => {
-                if let Err(error) = self.rows().start_providing(inbox_key(account)) {
-                    tracing::debug!(%error, "could not publish the inbox provider record");
-                }
-            }
-            Post::Word(account, false) => self.rows().stop_providing(&inbox_key(account)),
+            Post::Word(account, true) => self.provide(inbox_key(account), Effort::Thorough),
+            Post::Word(account, false) => self.rows().client.stop_providing(&inbox_key(account)),
             Post::Send(peer, mail) => {
                 if let Ok(peer) = peer.parse::<PeerId>() {
                     let now = self.now();
@@ -129,7 +122,6 @@ impl Task {
 
 /// The provider key of nodes with notices for an account: SHA-256 of `ourspace/inbox/1` and the
 /// address.
-fn inbox_key(account: Account) -> RecordKey {
-    let key = sha256(&[b"ourspace/inbox/1".as_slice(), &account.0].concat());
-    RecordKey::new(&key)
+fn inbox_key(account: Account) -> Key {
+    sha256(&[b"ourspace/inbox/1".as_slice(), &account.0].concat())
 }

@@ -4,13 +4,10 @@
 //! configured it. Until an IPv4 address does, the node holds reservations on relays; when probes
 //! fail, it also stops serving the OurSpace DHT. A node that can be dialled relays for others.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 
-use libp2p::{
-    Multiaddr,
-    kad::{self, RecordKey, store::RecordStore as _},
-};
-use ourspace_protocol::{seams::is_public, time::Millis};
+use libp2p::{Multiaddr, kad};
+use ourspace_protocol::{machine::rows::Key, seams::is_public, time::Millis};
 
 use super::{
     Task,
@@ -47,7 +44,7 @@ pub(super) struct Reach {
     relay: bool,
     pub(super) external: External,
     /// Provider keys still to republish with the current addresses.
-    untold: Vec<RecordKey>,
+    untold: Vec<Key>,
     /// Traffic on this node's relayed connections.
     pub(super) relayed: Meter,
     /// Peers on the same private networks.
@@ -143,8 +140,7 @@ impl Task {
 
     /// Handles a change of external addresses.
     pub(super) fn moved(&mut self) {
-        let provided = self.rows().store_mut().provided();
-        self.reach.untold = provided.map(|record| record.key.clone()).collect();
+        self.reach.untold = self.rows().client.provided().keys().copied().collect();
         let now = self.now();
         self.keep_reach(now);
     }
@@ -159,7 +155,7 @@ impl Task {
                 true => kad::Mode::Client,
                 false => kad::Mode::Server,
             };
-            self.rows().set_mode(Some(mode));
+            self.rows().set_serving(!dht_client);
             self.contact_dht().set_mode(Some(mode));
             tracing::info!(reachable = !dht_client, "reachability changed");
         }
@@ -208,18 +204,10 @@ impl Task {
 
     /// Publishes provider records again, so that they carry the current addresses.
     fn tell_addresses(&mut self) {
-        if self.reach.untold.is_empty() {
-            return;
-        }
-        // Skip keys that are no longer provided.
-        let provided = self.rows().store_mut().provided();
-        let provided: HashSet<RecordKey> = provided.map(|record| record.key.clone()).collect();
         let untold = &mut self.reach.untold;
-        untold.retain(|key| provided.contains(key));
-        let turn = untold.split_off(untold.len().saturating_sub(REPROVIDE_BATCH));
-        for key in turn {
-            if let Err(error) = self.rows().start_providing(key) {
-                tracing::debug!(%error, "could not publish a provider record");
+        for key in untold.split_off(untold.len().saturating_sub(REPROVIDE_BATCH)) {
+            if let Some(&effort) = self.rows().client.provided().get(&key) {
+                self.provide(key, effort);
             }
         }
     }

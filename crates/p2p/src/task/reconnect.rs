@@ -31,6 +31,8 @@ const MAX_BACKOFF: Millis = 5 * 60 * 1000;
 /// Attempts before giving up. Peers specified by the user or known from the last run are then
 /// retried hourly instead.
 const TRIES: u32 = 16;
+/// Attempts for a lease of a node that has enough peers. After that, a search finds other followers.
+const LEASE_TRIES: u32 = 5;
 const SLOW_RETRY: Millis = 60 * 60 * 1000;
 /// Maximum user-specified peers remembered.
 const MAX_EXPLICIT: usize = 64;
@@ -60,6 +62,8 @@ struct Lost {
     /// The peer's address, if this node dialed it.
     address: Option<Multiaddr>,
     tries: u32,
+    /// Whether it is wanted only as one of several followers.
+    is_replaceable: bool,
     at: Millis,
 }
 
@@ -101,6 +105,7 @@ impl Reconnect {
         let lost = Lost {
             address,
             tries: 0,
+            is_replaceable: false,
             at: now.saturating_add(MIN_BACKOFF),
         };
         let at = lost.at;
@@ -148,8 +153,15 @@ impl Reconnect {
             due.push((*peer, lost.address.iter().chain(named).cloned().collect()));
         }
         let named = &self.named;
-        self.lost
-            .retain(|peer, lost| lost.tries < TRIES || named.contains_key(peer));
+        self.lost.retain(|peer, lost| {
+            lost.tries
+                < if lost.is_replaceable {
+                    LEASE_TRIES
+                } else {
+                    TRIES
+                }
+                || named.contains_key(peer)
+        });
         due
     }
 }
@@ -185,6 +197,9 @@ impl Task {
                 .note(peer, address, now.saturating_sub(MIN_BACKOFF));
         } else if few || leased && lasted {
             self.reconnect.note(peer, address, now);
+            if let Some(lost) = self.reconnect.lost.get_mut(&peer) {
+                lost.is_replaceable = !few;
+            }
         } else if leased || named {
             // The peer is at its limit. Each reconnect still syncs all follows in common.
             self.reconnect.note(peer, address, now + MAX_BACKOFF);

@@ -1,6 +1,6 @@
 //! What the task reports about itself.
 
-use libp2p::{Multiaddr, kad::store::RecordStore as _, multiaddr::Protocol};
+use libp2p::{Multiaddr, multiaddr::Protocol};
 use ourspace_protocol::seams::{Mirrors, Presence};
 
 use super::Task;
@@ -30,19 +30,16 @@ impl Task {
         let listen = listening.into_iter().map(with_id).collect();
         let confirmed = self.confirmed().map(with_id).collect();
         let (bytes_in, bytes_out) = self.reach.relayed.read();
-        let routing = self
-            .rows()
-            .kbuckets()
-            .map(|bucket| bucket.num_entries())
-            .sum();
+        let routing = self.rows().client.table().nodes().len();
         let mut counts = self.counts.clone();
         counts.extend(self.queries.counts());
+        counts.entry("regions_searched").or_default();
         let (came, went) = self.memory.read();
         counts.extend([("memory_bytes_in", came), ("memory_bytes_out", went)]);
         let named = self.reconnect.named();
         let away = named.filter(|peer| !self.swarm.is_connected(peer)).count();
         counts.insert("named_away", away as u64);
-        let provided = self.rows().store_mut().provided().count();
+        let provided = self.rows().client.provided().len();
         counts.insert("keys_provided", provided as u64);
         let contacts = self.contact_dht().store_mut();
         counts.insert("contact_entries", contacts.count() as u64);
@@ -67,7 +64,7 @@ impl Task {
             confirmed,
             peers: peers.collect(),
             routing,
-            rows: self.rows().store_mut().len(),
+            rows: self.rows().store.len(),
             clock: self.peers.clock(self.now()),
             relayed: status::Relayed {
                 bytes_in,

@@ -86,11 +86,11 @@ impl Task {
         dialled: Option<&Multiaddr>,
     ) {
         if info.protocols.contains(&dht::NAME) {
-            route(self.rows(), peer, told, dialled);
-            self.note_known();
+            let addresses = told.iter().chain(dialled).cloned().collect();
+            self.add_route(peer, addresses, !told.is_empty());
         } else {
             // The peer may have found that it is unreachable.
-            self.rows().remove_peer(&peer);
+            self.rows().remove_node(&peer);
         }
         if info.protocols.contains(&dht::contacts::NAME) {
             route(self.contact_dht(), peer, told, dialled);
@@ -99,24 +99,16 @@ impl Task {
         }
     }
 
-    /// Updates the store with the keyspace positions of known nodes.
-    pub(super) fn note_known(&mut self) {
-        let mut known = Vec::new();
-        for bucket in self.rows().kbuckets() {
-            known.extend(
-                bucket
-                    .iter()
-                    .map(|entry| dht::position(entry.node.key.preimage())),
-            );
-        }
-        let spacing = self.queries.note_known(self.swarm.local_peer_id(), &known);
-        self.rows().store_mut().set_known(known, spacing);
+    /// Adds a server of the OurSpace DHT, with addresses that may replace its known ones.
+    pub(super) fn add_route(&mut self, peer: PeerId, addresses: Vec<Multiaddr>, replaces: bool) {
+        self.rows().add_node(peer, addresses, replaces);
+        self.resume_upkeep();
     }
 
     /// Handles a peer discovered on the LAN.
     pub(super) fn found_near(&mut self, peer: PeerId, address: Multiaddr) {
         self.reach.neighbours.met(peer, &address);
-        self.rows().add_address(&peer, address);
+        self.add_route(peer, vec![address], false);
         if !self.swarm.is_connected(&peer)
             && let Err(error) = self.swarm.dial(peer)
         {

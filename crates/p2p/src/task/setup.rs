@@ -92,7 +92,7 @@ impl Task {
             events,
             clock: config.clock.clone(),
             upkeep: Upkeep::new(behaviour::rng(&own)),
-            queries: Queries::new(config.budget.replicas.get(), next_rng()),
+            queries: Queries::default(),
             gossip: Gossip::new(next_rng()),
             ipfs: ipfs::IpfsDht::new(config, bootstrap(internet)?, next_rng()),
             peers: Peers::default(),

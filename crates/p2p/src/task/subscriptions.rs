@@ -17,7 +17,7 @@ impl Task {
         now: Millis,
     ) {
         let key = rows::key_of(account);
-        self.rows().store_mut().set_followed(key, true);
+        self.rows().store.set_followed(key, true);
         self.upkeep.join(account, own, now);
         match provide {
             true => self.ipfs.join(account, own),

@@ -1,15 +1,14 @@
 //! Swarm event handling.
 
 use libp2p::{
-    PeerId, identify, kad, ping, relay,
+    PeerId, identify, ping, relay,
     swarm::{ConnectionId, ListenError, SwarmEvent},
 };
-use ourspace_protocol::machine::rows;
 
 use super::{
     Task,
     ipfs::{cause, root_cause},
-    queries::{ProviderPurpose, QueryEvent},
+    queries::Purpose,
 };
 use crate::{
     behaviour::{BehaviourEvent, ReachEvent},
@@ -132,7 +131,7 @@ impl Task {
     fn behaviour_event(&mut self, event: BehaviourEvent) {
         match event {
             BehaviourEvent::PeerProtocol(event) => self.peer_protocol_event(event),
-            BehaviourEvent::Rows(event) => self.rows_event(event),
+            BehaviourEvent::Rows(event) => self.dht_event(event),
             BehaviourEvent::Ipfs(event) => self.ipfs_event(event),
             BehaviourEvent::Identify(identify::Event::Received {
                 peer_id,
@@ -200,6 +199,9 @@ impl Task {
                 if let Some(peer) = self.peers.get_mut(&peer) {
                     peer.speaks = true;
                 }
+                if self.rows().is_for_dht(&peer) {
+                    self.gossip.tell_only_shared(peer);
+                }
                 let out = self.gossip.opened(peer, now);
                 self.execute(out);
                 self.upkeep
@@ -207,7 +209,6 @@ impl Task {
                 self.ask_who_speaks(peer);
                 self.send_successions(peer);
                 self.request_peers(now);
-                self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
             }
             peer_protocol::Event::Another(peer) => {
                 // The peer may have lost the previous connection, and the state sent on it.
@@ -227,7 +228,7 @@ impl Task {
                     self.too_much(peer, "frames_too_many");
                     return;
                 }
-                let rows = self.swarm.behaviour_mut().rows.store_mut();
+                let rows = &self.swarm.behaviour().rows.store;
                 let out = self.gossip.frame(peer, &frame, rows, now);
                 self.execute(out);
             }
@@ -239,98 +240,13 @@ impl Task {
         }
     }
 
-    fn rows_event(&mut self, event: kad::Event) {
-        if matches!(event, kad::Event::RoutingUpdated { .. }) {
-            self.resume_upkeep();
-        }
-        if let kad::Event::OutboundQueryProgressed {
-            id,
-            result,
-            stats,
-            step,
-        } = event
-        {
-            let now = self.now();
-            if step.last {
-                self.count("queries", 1);
-                self.count(kind(&result), 1);
-                self.count("queries_requests", u64::from(stats.num_requests()));
-                self.count("queries_failures", u64::from(stats.num_failures()));
-            }
-            let rows = &mut self.swarm.behaviour_mut().rows;
-            let heard = self.queries.progress(rows, id, step.last, result, now);
-            self.hear(heard);
-        }
-        let store = self.swarm.behaviour_mut().rows.store_mut();
-        let refused = store.take_refused();
-        let over = store.take_over_budget();
-        if over > 0 {
-            self.count("rows_over_budget", over);
-        }
-        for refusal in refused {
-            match refusal.peer {
-                Some(peer) if refusal.why.is_fault() => self.fault(peer, "rows_forged"),
-                _ => self.count("rows_refused", 1),
-            }
-        }
-    }
-
-    pub(super) fn hear(&mut self, heard: Vec<QueryEvent>) {
-        let now = self.now();
-        for one in heard {
-            match one {
-                QueryEvent::Record(record, peer) => {
-                    let out = self.gossip.learnt(&record, peer, now);
-                    self.execute(out);
-                }
-                QueryEvent::Fault(peer, what) => self.fault(peer, what),
-                QueryEvent::Looked(account, holders) => {
-                    let wanted = self.queries.replicas.min(self.peers.speaking());
-                    let members = self.gossip.members(account).len();
-                    self.upkeep.looked(account, (holders, wanted), members, now);
-                }
-                QueryEvent::Region(account, peers, found) => self.ask_region(account, peers, found),
-                QueryEvent::Providers(peers, ProviderPurpose::Upkeep(account)) => {
-                    self.upkeep.kept_by(account, peers.len());
-                    self.meet(peers);
-                }
-                QueryEvent::Providers(peers, ProviderPurpose::Mail) => self.meet(peers),
-                QueryEvent::AccountProviders(mut peers, account, found) => {
-                    peers.truncate(super::QUERY_FANOUT);
-                    self.ask_region(account, peers, Some(found));
-                }
-                QueryEvent::Providers(peers, ProviderPurpose::Session(session)) => {
-                    let own = *self.swarm.local_peer_id();
-                    let all = peers.iter().filter(|peer| **peer != own);
-                    let all: Vec<String> = all.map(PeerId::to_string).collect();
-                    // Dial now, while the query still knows their addresses.
-                    self.meet(peers);
-                    let peers = all;
-                    let bitswap = self.swarm.behaviour().bitswap.handle();
-                    bitswap.add_providers(session, &peers);
-                }
-                QueryEvent::SearchOver(session) if !self.ipfs.ends(session) => {}
-                QueryEvent::SearchOver(session) => {
-                    self.swarm
-                        .behaviour()
-                        .bitswap
-                        .handle()
-                        .search_is_over(session);
-                }
-            }
-        }
-    }
-
     /// Looks up more providers for a session's feed.
     pub(super) fn providers_wanted(&mut self, session: u64) {
         match self.sessions.get(&session).copied() {
             Some(Some(account)) => {
                 self.count("searches_for_blocks", 1);
                 self.give_named(session);
-                let rows = &mut self.swarm.behaviour_mut().rows;
-                let key = row_key(account);
-                self.queries
-                    .find_providers(rows, key, ProviderPurpose::Session(session));
+                self.search_mirrors(account, Purpose::Session(session));
                 self.ipfs.begins(session);
                 self.look_in_ipfs(session, account);
             }
@@ -364,19 +280,6 @@ impl Task {
                 if let (false, Ok(peer)) = (silent, peer.parse()) {
                     self.fault(peer, "bitswap_faults");
                 }
-            }
-        }
-    }
-
-    /// Connects to a feed's providers.
-    fn meet(&mut self, peers: Vec<PeerId>) {
-        for peer in peers.into_iter().take(super::QUERY_FANOUT) {
-            let own = peer == *self.swarm.local_peer_id();
-            if !own
-                && !self.swarm.is_connected(&peer)
-                && let Err(error) = self.swarm.dial(peer)
-            {
-                tracing::debug!(%peer, %error, "could not dial peer");
             }
         }
     }
@@ -430,23 +333,5 @@ impl Task {
             Of::CircuitReqDenied { .. } => self.count("circuits_denied", 1),
             _ => {}
         }
-    }
-}
-
-/// The Kademlia key of an account's entry.
-pub(super) fn row_key(account: ourspace_protocol::account::Account) -> kad::RecordKey {
-    kad::RecordKey::new(&rows::key_of(account))
-}
-
-/// The counter name for a query.
-fn kind(result: &kad::QueryResult) -> &'static str {
-    use kad::QueryResult as Of;
-    match result {
-        Of::GetRecord(_) => "queries_for_rows",
-        Of::PutRecord(_) | Of::RepublishRecord(_) => "queries_to_put_rows",
-        Of::GetClosestPeers(_) => "queries_for_nodes",
-        Of::GetProviders(_) => "queries_for_keepers",
-        Of::StartProviding(_) | Of::RepublishProvider(_) => "queries_to_announce",
-        Of::Bootstrap(_) => "queries_for_the_table",
     }
 }

@@ -27,6 +27,11 @@ const MANY: usize = 6;
 /// The whole list would cost hundreds of kilobytes for each connection, and peers keep only its start.
 const TOO_MANY: usize = 4_096;
 
+/// With more topics and peers than this, a peer that was dialed for the DHT is told only the topics that both have.
+/// The whole list would cost more than the dial.
+const MANY_TOPICS: usize = 64;
+const MANY_PEERS: usize = 32;
+
 /// The changes of topics that peers have not been told of.
 #[derive(Debug, Default)]
 pub(super) struct Unannounced {
@@ -38,6 +43,8 @@ pub(super) struct Unannounced {
     left: BTreeMap<PeerId, BTreeSet<Topic>>,
     /// On a mirror, the topics that each user's device has asked for.
     requested: BTreeMap<PeerId, BTreeSet<Topic>>,
+    /// The peers that are told only of shared topics, and of this node's own.
+    casual: BTreeSet<PeerId>,
 }
 
 impl Unannounced {
@@ -122,8 +129,23 @@ impl Gossip {
                 .is_some_and(|account| self.unlisted.contains(account))
     }
 
+    /// Marks a peer that was dialed for the DHT, before it is greeted.
+    pub(in crate::task) fn tell_only_shared(&mut self, peer: PeerId) {
+        if self.heads.len() > MANY_TOPICS && self.push.peers().len() > MANY_PEERS {
+            self.unannounced.casual.insert(peer);
+        }
+    }
+
+    fn is_withheld(&self, peer: PeerId, topic: Topic) -> bool {
+        let is_followed =
+            |account: &Account| self.heads.contains_key(account) && self.own() != Some(*account);
+        self.is_selective(topic)
+            || self.unannounced.casual.contains(&peer)
+                && self.watched.get(&topic).is_some_and(is_followed)
+    }
+
     pub(super) fn concerns(&self, peer: PeerId, topic: Topic) -> bool {
-        !self.is_selective(topic)
+        !self.is_withheld(peer, topic)
             || self.push.subscribers(topic).contains(&peer)
             || self
                 .unannounced
@@ -148,7 +170,7 @@ impl Gossip {
                 .filter(|topic| requested.insert(*topic)),
         );
         new.retain(|topic| {
-            self.is_selective(*topic) || self.unannounced.partial.contains_key(topic)
+            self.is_withheld(peer, *topic) || self.unannounced.partial.contains_key(topic)
         });
         subscribe(peer, &new).collect()
     }
@@ -176,6 +198,7 @@ impl Gossip {
     pub(super) fn announce_orphans(&mut self, gone: PeerId) {
         self.unannounced.left.remove(&gone);
         self.unannounced.requested.remove(&gone);
+        self.unannounced.casual.remove(&gone);
         let orphans = self
             .unannounced
             .partial
@@ -271,23 +294,24 @@ mod tests {
         actions.iter().filter_map(peer).collect()
     }
 
+    /// The number of topics that these actions announce.
+    fn count(actions: &[Action]) -> usize {
+        actions
+            .iter()
+            .map(|action| match action {
+                Action::Send(_, frame)
+                    if let Ok(Message::Interests { joined, .. }) = Message::from_bytes(frame) =>
+                {
+                    joined.len()
+                }
+                _ => 0,
+            })
+            .sum()
+    }
+
     #[test]
     fn a_large_mirror_tells_each_peer_only_its_own_topics() {
         let account = |number: u16| Account(std::array::from_fn(|at| number.to_le_bytes()[at % 2]));
-        let count = |actions: Vec<Action>| -> usize {
-            actions
-                .iter()
-                .map(|action| match action {
-                    Action::Send(_, frame)
-                        if let Ok(Message::Interests { joined, .. }) =
-                            Message::from_bytes(frame) =>
-                    {
-                        joined.len()
-                    }
-                    _ => 0,
-                })
-                .sum()
-        };
         let mut gossip = Gossip::new(Rng::new(1));
         gossip.unlisted.extend((250..20_002).map(account));
         for number in 0..20_000 {
@@ -295,19 +319,39 @@ mod tests {
         }
         gossip.awake(1_000);
         let peer = PeerId::random();
-        assert_eq!(count(gossip.opened(peer, 1_000)), 250);
+        assert_eq!(count(&gossip.opened(peer, 1_000)), 250);
         assert_eq!(
-            count(gossip.reciprocate(peer, &[1, 300, 30_000].map(account).map(Topic::of))),
+            count(&gossip.reciprocate(peer, &[1, 300, 30_000].map(account).map(Topic::of))),
             1
         );
         for expected in [1, 0] {
             assert_eq!(
-                count(gossip.offer(peer, &[400, 20_000].map(account))),
+                count(&gossip.offer(peer, &[400, 20_000].map(account))),
                 expected
             );
         }
-        assert_eq!(count(gossip.join(account(20_000), Heads::new(), 2_000)), 1);
-        assert_eq!(count(gossip.join(account(20_001), Heads::new(), 3_000)), 0);
+        assert_eq!(count(&gossip.join(account(20_000), Heads::new(), 2_000)), 1);
+        assert_eq!(count(&gossip.join(account(20_001), Heads::new(), 3_000)), 0);
+    }
+
+    #[test]
+    fn a_peer_that_was_dialed_for_the_dht_is_told_only_shared_topics() {
+        let account = |number: u8| Account([number; 20]);
+        let mut gossip = Gossip::new(Rng::new(1));
+        for number in 0..100 {
+            gossip.join(account(number), Heads::new(), 0);
+        }
+        gossip.set_own(account(0), 0);
+        let mut greet = || {
+            let peer = PeerId::random();
+            gossip.tell_only_shared(peer);
+            (peer, count(&gossip.opened(peer, 0)))
+        };
+        assert!((0..=MANY_PEERS).all(|_| greet().1 == 100));
+        let (peer, topics) = greet();
+        assert_eq!(topics, 1);
+        let theirs = [5, 6, 200].map(account).map(Topic::of);
+        assert_eq!(count(&gossip.reciprocate(peer, &theirs)), 2);
     }
 
     #[test]

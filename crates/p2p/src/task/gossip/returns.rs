@@ -63,7 +63,7 @@ impl Gossip {
     }
 
     /// The user's account.
-    pub(super) fn own(&self) -> Option<Account> {
+    pub(in crate::task) fn own(&self) -> Option<Account> {
         Some(self.returns.own?.0)
     }
 

@@ -18,7 +18,7 @@ use libp2p::{
 use ourspace_protocol::{account::Account, seams::Candidate, time::Millis};
 use tokio::sync::{mpsc, oneshot};
 
-use super::super::{Task, queries::QueryEvent};
+use super::super::Task;
 use crate::{dht, internet::Searched};
 
 /// How often a running search is advanced.
@@ -325,7 +325,7 @@ impl Task {
         let searched = self.ipfs.bootstrap.joined.then_some(searched);
         for waiter in search.waiters {
             match waiter {
-                Waiter::Session(session) => self.hear(vec![QueryEvent::SearchOver(session)]),
+                Waiter::Session(session) => self.session_search_ended(session),
                 waiter => report(waiter, searched),
             }
         }
