@@ -14,10 +14,17 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{DAY, NOW, TestKey, record, sign_record};
 
-use crate::keys::{self, Place};
-
 /// The simulation's start time.
 pub const BEGIN: Millis = NOW;
+
+/// One record of an author.
+#[derive(Clone, Debug)]
+pub struct Version {
+    /// As a DHT entry.
+    pub entry: Arc<[u8]>,
+    /// As a follower holds it.
+    pub heads: Heads,
+}
 
 /// An author.
 #[derive(Debug)]
@@ -27,12 +34,10 @@ pub struct Author {
     pub account: Account,
     /// Key of the DHT entry.
     pub row: Key,
-    /// Keyspace position of the DHT entry.
-    pub place: Place,
-    /// The newest DHT entry and its timestamp.
-    pub newest: Option<(Arc<[u8]>, Millis)>,
-    /// The stale entry that hostile nodes serve, dated a day before the first.
-    pub old: Option<Arc<[u8]>>,
+    /// The timestamp of the newest record, or 0.
+    pub newest: Millis,
+    /// The records by timestamp. The first, which hostile nodes serve, is dated a day before the first post.
+    pub versions: BTreeMap<Millis, Version>,
     /// The nodes that follow this author.
     pub followers: Vec<u32>,
 }
@@ -59,9 +64,8 @@ impl Accounts {
                 key,
                 account,
                 row,
-                place: keys::place(&keys::of_row(&row)),
-                newest: None,
-                old: None,
+                newest: 0,
+                versions: BTreeMap::new(),
                 followers: Vec::new(),
             });
         }
@@ -74,24 +78,18 @@ impl Accounts {
         self.numbers.get(&account).copied()
     }
 
-    /// Signs a new record and makes it the author's newest DHT entry.
-    pub fn publish(&mut self, author: usize, now: Millis) {
-        let row = self.row_at(author, now);
-        if self.authors[author].newest.is_none() {
-            let old = self.row_at(author, now.saturating_sub(DAY));
-            self.authors[author].old = Some(old.into());
+    /// Signs a new record and makes it the author's newest.
+    pub fn publish(&mut self, author: u32, now: Millis) {
+        let author = author as usize;
+        let is_first = self.authors[author].newest == 0;
+        for date in is_first.then(|| now - DAY).into_iter().chain([now]) {
+            // The record was signed here, so it is valid.
+            let heads = self.heads(author, date).unwrap_or_default();
+            let entry = rows::encode(&heads).into();
+            let version = Version { entry, heads };
+            self.authors[author].versions.insert(date, version);
         }
-        self.authors[author].newest = Some((row.into(), now));
-    }
-
-    /// The DHT entry that an author would have signed at `now`.
-    #[must_use]
-    pub fn row_at(&self, author: usize, now: Millis) -> Vec<u8> {
-        let signed = self.signed(author, now).to_bytes();
-        let mut writer = ourspace_protocol::cbor::Writer::new();
-        writer.array(1);
-        writer.bytes(&signed);
-        writer.finish()
+        self.authors[author].newest = now;
     }
 
     fn signed(&self, author: usize, now: Millis) -> SignedRecord {

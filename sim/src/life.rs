@@ -1,8 +1,12 @@
-//! Background node behavior: churn, posting, routing table refreshes, and DHT maintenance for
-//! followed accounts.
+//! Background node behavior: churn, posting, and DHT maintenance for followed accounts.
+
+use std::collections::BTreeSet;
 
 use ourspace_protocol::{
+    account::Account,
+    hash::sha256,
     machine::{
+        dht::Effort,
         rng::Rng,
         upkeep::{Task, Upkeep},
     },
@@ -12,150 +16,144 @@ use ourspace_protocol::{
 use crate::{
     churn,
     cover::popular,
-    goal::Wanted,
-    node::Kind,
-    table::Id,
-    tally::Why,
-    world::{Event, World},
+    links::REDIALS,
+    node::{Follow, Id, Purpose, Run},
+    world::{Event, NodeEvent, World},
 };
 
-/// Providers that a node dials at once, as in production.
-const DIAL_FANOUT: usize = 4;
-/// Providers remembered per feed, and their lifetime, as in production.
-const MAX_PROVIDERS: usize = 20;
-const PROVIDER_TTL: Millis = 48 * 60 * 60 * 1000;
+/// The peers of its last run that a node dials, and its interval between searches for senders of notices, as in production.
+const STARTUP_DIALS: usize = 32;
+const INBOX_INTERVAL: Millis = 5 * 60 * 1000;
 /// Mean interval between an author's posts.
 const POST: Millis = 12 * 60 * 60 * 1000;
 /// Interval between sample lookups.
 const SAMPLE: Millis = 700;
 
 impl World {
-    /// Runs the simulation up to `until`.
-    pub fn run(&mut self, until: Millis) {
-        while let Some(event) = self.queue.next(until) {
-            match event {
-                Event::Answer(number, ask) => self.answer(number, ask),
-                Event::Settle(number) => self.settle(number),
-                Event::Store(id, author, row) => self.keep(id, author, &row),
-                Event::Told(region, id) => self.region_told(region, id),
-                Event::Toggle(id) => self.toggle(id),
-                Event::Wake(id, at) => self.wake(id, at),
-                Event::Refresh(id) => self.look_after_table(id),
-                Event::Post(author) => self.post(author),
-                Event::Sample => self.sample(),
-            }
-        }
-    }
-
-    /// Makes every honest node follow itself and `each` random authors, favoring low indexes.
-    pub fn follow(&mut self, each: usize) {
+    /// Makes each node follow itself and so many other authors, favoring low indexes.
+    pub fn follow(&mut self, count: impl Fn(Id) -> usize) {
         let authors = self.accounts.authors.len() as u64;
-        for id in 0..self.nodes.len() {
-            let own = (id as u64) < authors;
-            let mut follows: Vec<u32> = own.then_some(id as u32).into_iter().collect();
-            for _ in 0..each {
-                follows.push(popular(&mut self.dice, authors) as u32);
+        for id in 0..self.nodes.len() as Id {
+            let mut follows = BTreeSet::from([id]);
+            while follows.len() <= count(id) {
+                follows.insert(popular(&mut self.dice, authors) as u32);
             }
-            follows.sort_unstable();
-            follows.dedup();
-            for author in &follows {
-                let followers = &mut self.accounts.authors[*author as usize].followers;
-                followers.push(id as u32);
+            for author in follows {
+                self.accounts.authors[author as usize].followers.push(id);
+                self.node_mut(id).follows.push(Follow {
+                    author,
+                    members: 0,
+                    newest: 0,
+                });
             }
-            self.nodes[id].follows = follows.into_iter().map(|author| (author, 0)).collect();
         }
     }
 
     /// Starts the simulation with half of the nodes online and an initial post from each author.
     pub fn begin_life(&mut self) {
         let now = self.now();
-        for id in 0..self.nodes.len() as Id {
+        let count = self.nodes.len() as Id;
+        for id in 0..count {
             self.node_mut(id).online = self.dice.below(2) == 0;
             let span = churn::rest(&mut self.dice);
             self.queue.at(now + span, Event::Toggle(id));
+            let peers = (0..STARTUP_DIALS).map(|_| self.dice.below(count.into()) as Id);
+            self.nodes[id as usize].known_peers = peers.collect();
+            self.queue
+                .at(now + self.dice.below(POST / 12), Event::Post(id));
         }
-        for id in 0..self.nodes.len() as Id {
-            self.refresh(id);
+        self.fill_tables();
+        for id in 0..count {
             if self.node(id).online {
-                self.come(id);
+                self.start(id);
             }
-        }
-        for author in 0..self.accounts.authors.len() as u32 {
-            let at = now + self.dice.below(POST / 12);
-            self.queue.at(at, Event::Post(author));
         }
     }
 
     /// Starts periodic sample lookups.
     pub fn begin_samples(&mut self) {
-        self.samples.clear();
         self.queue.at(self.now(), Event::Sample);
     }
 
-    fn toggle(&mut self, id: Id) {
+    /// Starts or stops a node.
+    pub fn toggle(&mut self, id: Id) {
         let span = churn::span(&mut self.dice);
         self.queue.at(self.now() + span, Event::Toggle(id));
-        if self.node(id).online {
-            self.node_mut(id).online = false;
-            let links: Vec<Id> = self.node(id).links.iter().map(|link| link.peer).collect();
-            for peer in links {
-                self.disconnect(id, peer);
-            }
-            return;
+        match self.node(id).online {
+            true => self.stop(id),
+            false => self.start(id),
         }
-        self.node_mut(id).online = true;
-        self.come(id);
     }
 
-    /// Starts a node. Its routing table and DHT entries persist, and its maintenance restarts.
-    fn come(&mut self, id: Id) {
+    /// Stops a node. Only its DHT entries, its records and a few peers persist.
+    pub fn stop(&mut self, id: Id) {
+        let peers = Vec::from_iter(self.node(id).links.iter().map(|link| link.peer));
+        if !peers.is_empty() {
+            self.node_mut(id).known_peers = self.dice.take(peers, STARTUP_DIALS);
+        }
+        self.node_mut(id).online = false;
+        self.drop_links(id);
+        let node = &mut self.nodes[id as usize];
+        node.stops += 1;
+        node.run = Run::new(node.position, self.rules.dht, &mut self.dice);
+    }
+
+    /// Starts a node.
+    pub fn start(&mut self, id: Id) {
         let now = self.now();
-        self.look_after_table(id);
-        let mut upkeep = Upkeep::new(Rng::new(self.dice.roll()));
-        for (author, _) in &self.nodes[id as usize].follows {
+        let node = &mut self.nodes[id as usize];
+        node.online = true;
+        for Follow { author, .. } in &node.follows {
             let account = self.accounts.authors[*author as usize].account;
-            upkeep.join(account, *author == id, now);
+            node.run.upkeep.join(account, *author == id, now);
         }
-        let node = self.node_mut(id);
-        node.machines.upkeep = upkeep;
-        node.wake_at = None;
-        self.schedule(id);
+        for peer in self.node(id).known_peers.clone() {
+            let position = self.node(peer).position;
+            self.node_mut(id).run.dht.add_node(position, false, now);
+            self.dial(id, peer, 0..REDIALS);
+        }
+        self.after(5_000, id, NodeEvent::PollInbox(true));
+        self.drive(id);
     }
 
-    fn look_after_table(&mut self, id: Id) {
-        if !self.node(id).online || self.node(id).kind == Kind::Hostile {
-            return;
-        }
-        self.refresh(id);
-        let lookups = self.node(id).table.buckets() as u64 + 1;
-        self.tally.lookups[Why::Refresh as usize] += lookups;
+    /// Searches for senders of notices. There are none.
+    pub fn poll_inbox(&mut self, id: Id, is_own: bool) {
         let now = self.now();
-        if self.node_mut(id).machines.density.take_probe(now) {
-            self.probe(id);
-        }
-        self.queue.at(now + self.rules.refresh, Event::Refresh(id));
+        let node = &mut self.nodes[id as usize];
+        let other = node.follows[self.dice.below(node.follows.len() as u64) as usize].author;
+        let key = sha256(&if is_own { id } else { other }.to_le_bytes());
+        let query = node.run.dht.poll(key, is_own, Vec::new(), now);
+        node.run.purposes.insert(query, Purpose::Inbox);
+        self.after(INBOX_INTERVAL, id, NodeEvent::PollInbox(!is_own));
     }
 
-    fn wake(&mut self, id: Id, at: Millis) {
-        let now = self.now();
-        if self.node(id).wake_at != Some(at) || !self.node(id).online {
-            return;
-        }
-        self.node_mut(id).wake_at = None;
-        let mut upkeep = std::mem::replace(
-            &mut self.node_mut(id).machines.upkeep,
-            Upkeep::new(Rng::new(1)),
-        );
-        let members = |account| {
+    /// Calls a node's maintenance scheduler with the number of each account's connected followers.
+    pub fn with_upkeep<T>(
+        &mut self,
+        id: Id,
+        call: impl FnOnce(&mut Upkeep, &dyn Fn(Account) -> usize) -> T,
+    ) -> T {
+        let idle = Upkeep::new(Rng::new(1));
+        let mut upkeep = std::mem::replace(&mut self.node_mut(id).run.upkeep, idle);
+        let result = call(&mut upkeep, &|account| {
             let author = self.accounts.number(account);
-            author.map_or(0, |author| self.members(id, author as u32))
-        };
-        let tasks = upkeep.awake(now, members);
-        self.node_mut(id).machines.upkeep = upkeep;
-        for task in tasks {
+            author.map_or(0, |author| self.node(id).members(author as u32))
+        });
+        self.node_mut(id).run.upkeep = upkeep;
+        result
+    }
+
+    /// Runs a node's timers.
+    pub fn wake(&mut self, id: Id, at: Millis) {
+        let now = self.now();
+        let run = &mut self.node_mut(id).run;
+        if run.wake_at.take_if(|due| *due == at).is_none() {
+            return;
+        }
+        run.dht.awake(now);
+        for task in self.with_upkeep(id, |upkeep, members| upkeep.awake(now, members)) {
             self.task(id, task);
         }
-        self.schedule(id);
     }
 
     fn task(&mut self, id: Id, task: Task) {
@@ -166,100 +164,103 @@ impl World {
         let Some(author) = self.accounts.number(account).map(|author| author as u32) else {
             return;
         };
+        let now = self.now();
+        let node = self.node(id);
+        let newest = node.follow(author).map_or(0, |at| node.follows[at].newest);
+        let key = self.accounts.authors[author as usize].row;
         match task {
-            Task::Look(_) => self.look(id, author, Wanted::Upkeep),
-            Task::Search(_) => self.search(id, author),
+            Task::Look(_) => {
+                let version = self.accounts.authors[author as usize].versions.get(&newest);
+                let heads = version.map(|one| one.heads.clone()).unwrap_or_default();
+                self.look_up(id, author, Some(heads), Purpose::Check(author));
+            }
+            Task::Search(_) => {
+                let stored = self.stored_providers(id, &key);
+                let run = &mut self.node_mut(id).run;
+                let query = run.dht.search(key, Effort::Routine, stored, now);
+                run.purposes.insert(query, Purpose::Search(author));
+            }
             Task::Provide(_) => {
-                self.tally.lookups[Why::Provide as usize] += 1;
-                self.provide(id, author);
+                let effort = if author == id {
+                    Effort::Thorough
+                } else {
+                    Effort::Routine
+                };
+                self.node_mut(id).run.dht.provide(key, effort, now);
             }
-            Task::Put(_) => {
-                let node = self.node(id);
-                let had = node.follow(author).map_or(0, |at| node.follows[at].1);
-                if had > 0 {
-                    let row = self.row_of(author, had);
-                    self.put(id, author, row);
-                }
-            }
+            Task::Put(_) => self.put(id, author, newest),
         }
     }
 
-    fn provide(&mut self, id: Id, author: u32) {
+    /// Publishes a post if the author is online, and schedules the next.
+    pub fn post(&mut self, author: u32) {
         let now = self.now();
-        let keepers = self.open.keepers.entry(author).or_default();
-        keepers.retain(|(keeper, at)| *keeper != id && now < at + PROVIDER_TTL);
-        keepers.push_back((id, now));
-        if keepers.len() > MAX_PROVIDERS {
-            keepers.pop_front();
-        }
-    }
-
-    /// Looks up a feed's providers and connects to some of them.
-    fn search(&mut self, id: Id, author: u32) {
-        self.tally.lookups[Why::Search as usize] += 1;
-        let now = self.now();
-        let keepers = self.open.keepers.get(&author).into_iter().flatten();
-        let alive = keepers.filter(|(_, at)| now < at + PROVIDER_TTL);
-        let keepers: Vec<Id> = alive.map(|(keeper, _)| *keeper).collect();
-        let account = self.accounts.authors[author as usize].account;
-        let upkeep = &mut self.node_mut(id).machines.upkeep;
-        upkeep.kept_by(account, keepers.len());
-        for peer in keepers.into_iter().take(DIAL_FANOUT) {
-            if peer != id && self.node(peer).online && !self.node(id).is_connected(peer) {
-                self.tally.dials += 1;
-                self.connect(id, peer);
-            }
-        }
-    }
-
-    /// Publishes a post if the author is online. Followers connected to the swarm receive it
-    /// instantly.
-    fn post(&mut self, author: u32) {
-        let now = self.now();
-        let pause = POST / 2 + self.dice.below(POST);
+        let pause = match self.accounts.authors[author as usize].newest {
+            0 => self.dice.below(POST),
+            _ => POST / 2 + self.dice.below(POST),
+        };
         self.queue.at(now + pause, Event::Post(author));
-        if !self.node(author).online && self.accounts.authors[author as usize].newest.is_some() {
-            return;
+        if self.node(author).online {
+            self.publish(author);
+        } else if self.accounts.authors[author as usize].newest == 0
+            && let Some(by) = self.somebody()
+        {
+            // Offline authors also have an initial post, which another node stores for them.
+            self.publish(author);
+            self.put(by, author, now);
         }
-        self.accounts.publish(author as usize, now);
-        for id in self.accounts.authors[author as usize].followers.clone() {
-            let node = self.node(id);
-            let Some(at) = node.follow(author) else {
-                continue;
-            };
-            if id == author || (node.online && self.members(id, author) > 0) {
-                self.node_mut(id).follows[at].1 = now;
+    }
+
+    /// Publishes a post. Followers connected to the swarm receive it instantly.
+    pub fn publish(&mut self, author: u32) {
+        let now = self.now();
+        self.accounts.publish(author, now);
+        for id in &self.accounts.authors[author as usize].followers {
+            let node = &mut self.nodes[*id as usize];
+            if let Some(at) = node.follow(author)
+                && (*id == author || node.follows[at].members > 0)
+            {
+                node.follows[at].newest = now;
             }
         }
         if self.node(author).online {
             let account = self.accounts.authors[author as usize].account;
-            let upkeep = &mut self.node_mut(author).machines.upkeep;
-            upkeep.published(account, now);
-            self.schedule(author);
-            return;
-        }
-        // Offline authors also have an initial post, which another node stores for them.
-        let row = self.row_of(author, now);
-        if let Some(by) = self.somebody() {
-            self.put(by, author, row);
+            self.node_mut(author).run.upkeep.published(account, now);
+            self.drive(author);
         }
     }
 
-    fn sample(&mut self) {
+    /// Has a random node look up a random account that it does not follow.
+    pub fn sample(&mut self) {
         self.queue.at(self.now() + SAMPLE, Event::Sample);
         let author = self.dice.below(self.accounts.authors.len() as u64) as u32;
-        let Some(reader) = self.somebody() else {
-            return;
-        };
-        let newest = &self.accounts.authors[author as usize].newest;
-        let Some((_, wanted)) = newest else {
-            return;
-        };
+        let newest = self.accounts.authors[author as usize].newest;
         // Skip very recent posts, which are still propagating.
-        let settled = *wanted + 60_000 < self.now();
-        if settled && self.node(reader).follow(author).is_none() {
-            let wanted = *wanted;
-            self.look(reader, author, Wanted::Sample(wanted));
+        if let Some(reader) = self.somebody()
+            && (1..self.now() - 60_000).contains(&newest)
+            && self.node(reader).follow(author).is_none()
+        {
+            self.measure(reader, author, None);
+        }
+    }
+
+    /// Counts `span` of online time for each node that is online, and which of its follows have a connected follower.
+    pub fn count_online(&mut self, span: Millis) {
+        let is_online = |id: &&Id| self.node(**id).online;
+        let has_company = |followers: &[Id]| followers.iter().filter(is_online).nth(1).is_some();
+        let authors = self.accounts.authors.iter();
+        let has_company = Vec::from_iter(authors.map(|one| has_company(&one.followers)));
+        for id in 0..self.nodes.len() as Id {
+            if self.node(id).online {
+                let follows = self.node(id).follows.iter();
+                let shared = follows.filter(|one| has_company[one.author as usize]);
+                let all = shared.clone().count() as u64;
+                let covered = shared.filter(|one| one.members > 0).count() as u64;
+                let tally = self.tally(id);
+                tally.online += span;
+                tally.covered.0 += covered;
+                tally.covered.1 += all;
+            }
         }
     }
 }

@@ -1,20 +1,33 @@
 //! A simulated node: the production state machines and the model's state.
 
+use std::collections::{BTreeMap, VecDeque};
+
 use ourspace_protocol::{
+    hash::sha256,
     machine::{
-        density::Density,
+        dht::{Config, Dht, Position, QueryId},
         rng::Rng,
         rows::{Key, Room, Rows},
         upkeep::Upkeep,
     },
     time::Millis,
-    verify::KnownGrants,
 };
 
-use crate::{
-    keys::{self, Place},
-    table::{Id, Table},
-};
+/// A node's index.
+pub type Id = u32;
+
+/// The position of a node, with its index in the last bits, which no distance depends on.
+#[must_use]
+pub fn position(id: Id, seed: u64) -> Position {
+    let hash = sha256(&[&seed.to_le_bytes()[..], &id.to_le_bytes()].concat());
+    Position(Position::from_key(&hash).0 >> Id::BITS << Id::BITS | u128::from(id))
+}
+
+/// The node at a position.
+#[must_use]
+pub fn id_at(position: Position) -> Id {
+    position.0 as Id
+}
 
 /// A node's behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,80 +38,110 @@ pub enum Kind {
     Hostile,
 }
 
-/// A node's production state machines.
-#[derive(Debug)]
-pub struct Machines {
-    /// Stored DHT entries.
-    pub rows: Rows,
-    /// The network density estimate.
-    pub density: Density,
-    /// DHT maintenance for followed accounts.
-    pub upkeep: Upkeep,
-    /// Cache of known grants.
-    pub grants: KnownGrants,
-}
-
 /// A connection.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Link {
     /// The remote node.
     pub peer: Id,
-    /// How many accounts both follow.
-    pub overlap: u16,
+    /// The follows that both have, as indexes into this node's.
+    pub shared: Box<[u16]>,
     /// When the connection opened.
     pub since: Millis,
+}
+
+/// A followed account.
+#[derive(Clone, Copy, Debug)]
+pub struct Follow {
+    /// The author's index.
+    pub author: u32,
+    /// The number of connected followers.
+    pub members: u32,
+    /// The timestamp of the newest known record, or 0.
+    pub newest: Millis,
+}
+
+/// Why a query was started, if its result matters.
+#[derive(Clone, Copy, Debug)]
+pub enum Purpose {
+    /// To check a followed author's entry.
+    Check(u32),
+    /// To find other followers of an author.
+    Search(u32),
+    /// To find senders of notices.
+    Inbox,
+    /// For the sample with this index.
+    Sample(usize),
+}
+
+/// What a node loses when it stops.
+#[derive(Debug)]
+pub struct Run {
+    /// The production DHT client and routing table.
+    pub dht: Dht,
+    /// The production schedule of maintenance.
+    pub upkeep: Upkeep,
+    /// Other nodes' provider records, the oldest first.
+    pub providers: BTreeMap<Key, VecDeque<Id>>,
+    /// The purposes of open queries.
+    pub purposes: BTreeMap<QueryId, Purpose>,
+    /// The time of the next timer event.
+    pub wake_at: Option<Millis>,
+    /// Whether a maintenance tick is scheduled.
+    pub ticks: bool,
+}
+
+impl Run {
+    /// The state of a node that has just started.
+    #[must_use]
+    pub fn new(position: Position, config: Config, rng: &mut Rng) -> Self {
+        Self {
+            dht: Dht::new(position, config, Rng::new(rng.roll())),
+            upkeep: Upkeep::new(Rng::new(rng.roll())),
+            providers: BTreeMap::new(),
+            purposes: BTreeMap::new(),
+            wake_at: None,
+            ticks: false,
+        }
+    }
 }
 
 /// A node.
 #[derive(Debug)]
 pub struct Node {
     /// Keyspace position.
-    pub key: Key,
-    /// The truncated `key`.
-    pub place: Place,
+    pub position: Position,
     /// Honest or hostile.
     pub kind: Kind,
     /// Whether the node is online.
     pub online: bool,
-    /// The routing table.
-    pub table: Table,
-    /// The production state machines.
-    pub machines: Machines,
-    /// Followed authors, sorted by index, each with the timestamp of the newest known record.
-    pub follows: Vec<(u32, Millis)>,
-    /// Open connections.
+    /// How often it has stopped. Events of earlier runs are dropped.
+    pub stops: u32,
+    /// The state of its current run.
+    pub run: Run,
+    /// Stored DHT entries.
+    pub rows: Rows,
+    /// Sorted by author.
+    pub follows: Vec<Follow>,
+    /// Open connections, the oldest first.
     pub links: Vec<Link>,
-    /// Time of the next maintenance wakeup.
-    pub wake_at: Option<Millis>,
+    /// The peers that it dials when it starts.
+    pub known_peers: Vec<Id>,
 }
 
 impl Node {
-    /// Creates node `id` in a network with replication factor `replicas`.
+    /// An honest node that is online.
     #[must_use]
-    pub fn new(id: u64, replicas: usize) -> Self {
-        let key = keys::of_node(id);
-        Self::at(key, id, replicas)
-    }
-
-    /// Creates a node at position `key`.
-    #[must_use]
-    pub fn at(key: Key, id: u64, replicas: usize) -> Self {
-        let place = keys::place(&key);
+    pub fn new(position: Position, config: Config, rng: &mut Rng) -> Self {
         Self {
-            key,
-            place,
+            position,
             kind: Kind::Honest,
             online: true,
-            table: Table::new(place, replicas),
-            machines: Machines {
-                rows: Rows::new(key, Room::default()),
-                density: Density::new(replicas),
-                upkeep: Upkeep::new(Rng::new(id * 77 + 3)),
-                grants: KnownGrants::new(),
-            },
+            stops: 0,
+            run: Run::new(position, config, rng),
+            rows: Rows::new(position.key(), Room::default()),
             follows: Vec::new(),
             links: Vec::new(),
-            wake_at: None,
+            known_peers: Vec::new(),
         }
     }
 
@@ -111,6 +154,15 @@ impl Node {
     /// The index of an author in `follows`.
     #[must_use]
     pub fn follow(&self, author: u32) -> Option<usize> {
-        self.follows.binary_search_by_key(&author, |one| one.0).ok()
+        self.follows
+            .binary_search_by_key(&author, |one| one.author)
+            .ok()
+    }
+
+    /// How many connected nodes follow an author whom it follows.
+    #[must_use]
+    pub fn members(&self, author: u32) -> usize {
+        self.follow(author)
+            .map_or(0, |at| self.follows[at].members as usize)
     }
 }

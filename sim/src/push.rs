@@ -17,7 +17,7 @@ use ourspace_protocol::{
 };
 
 use crate::{
-    accounts::BEGIN, figures::Values, queue::Queue, table::Id, tally::AROUND, world::Delay,
+    accounts::BEGIN, figures::Values, node::Id, queue::Queue, tally::AROUND, world::Delay,
 };
 
 /// Size of a short post's delta in bytes.

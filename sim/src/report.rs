@@ -3,22 +3,31 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{
+    machine::dht::{Config, ROUTINE_BUDGET},
+    time::Millis,
+};
 
 use crate::{
     cover,
     figures::{Report, number, percent},
     push::Spread,
-    real::{self, Measured},
-    scenario::{self, Lived, Lookups},
-    tally::{DIAL, Tally, Why},
+    real::{self, Measured, traffic::Traffic},
+    scenario::{self, FOLLOWS, Found, Lived, Lookups},
+    tally::{Tally, Why},
     world::{Delay, Rules, Trips},
 };
 
 /// One-way link latency for the real nodes and the model that is compared with them.
 const LINK: Millis = 50;
-/// Follows per node.
-const FOLLOWS: usize = 10;
+/// The connection limit of the real nodes whose traffic is compared with the model's.
+const FEW_CONNECTIONS: u32 = 30;
+/// One node in so many has many follows.
+const MANY_EVERY: u32 = 50;
+/// The most upkeep with few and with many follows, in megabytes a day.
+const MOST_UPKEEP: [f64; 2] = [35.0, 200.0];
+/// The median time to the first record with libp2p's lookups, under churn.
+const FIRST_RECORD: f64 = 202.0;
 
 /// The size of a simulation.
 #[derive(Clone, Copy, Debug)]
@@ -93,6 +102,12 @@ impl Reports {
                 Some(runtime.block_on(real::measure(real, delay))?)
             }
         };
+        if plan.real > 0 {
+            reports.traffic(
+                plan.real,
+                real::traffic::measure(plan.real, FEW_CONNECTIONS)?,
+            );
+        }
         // Calibrate the model with the real nodes' timings.
         let calibrated = Calibrated::by(measured.as_ref());
         let rules = Rules {
@@ -101,7 +116,7 @@ impl Reports {
         };
         // Use two cores: one for the long scenario and one for the short ones.
         let living =
-            std::thread::spawn(move || scenario::live(plan.nodes, FOLLOWS, plan.hours, rules));
+            std::thread::spawn(move || scenario::live(plan.nodes, MANY_EVERY, plan.hours, rules));
         if let Some(measured) = measured {
             reports.beside(plan.real, &measured, calibrated)?;
         }
@@ -138,7 +153,7 @@ impl Reports {
             ..Rules::real()
         };
         let degree = real.degree.round() as usize;
-        let model = scenario::honest(nodes, 60, degree, fixed);
+        let model = scenario::honest(nodes, 60, degree, fixed).first;
         let (spread, _) = scenario::news(nodes, degree, by.slowed(fixed.delay))?;
         let pairs = [
             (real.questions, model.questions.mean()),
@@ -183,6 +198,34 @@ impl Reports {
         report.line(what, &[String::new(), goal]);
         self.all.push(report);
         Ok(())
+    }
+
+    fn traffic(&mut self, nodes: usize, real: Traffic) {
+        let connections = FEW_CONNECTIONS as usize;
+        let rules = Rules {
+            connections,
+            delay: Delay::Fixed(1),
+            ..Rules::real()
+        };
+        let cost = scenario::honest(nodes, 60, connections, rules).cost;
+        let title = format!(
+            "A lookup among {nodes} real nodes with {connections} connections each, over TCP"
+        );
+        let mut report = Report::new(&title, &["real", "model"]);
+        let mut is_alike = true;
+        for (what, real, model) in [
+            ("requests", real.requests, cost.requests),
+            ("dials", real.dials, cost.dials),
+            ("IP bytes", real.bytes, cost.bytes),
+        ] {
+            let model = model as f64 / cost.queries as f64;
+            is_alike &= (model / real - 1.0).abs() <= 0.25;
+            report.line(what, &[number(real, 1), number(model, 1)]);
+        }
+        let what = "requests, dials and bytes of the model within a quarter";
+        let goal = self.goal(what, is_alike);
+        report.line(what, &[String::new(), goal]);
+        self.all.push(report);
     }
 
     fn swarms(&mut self, nodes: usize, by: Calibrated) -> Result<()> {
@@ -234,9 +277,12 @@ impl Reports {
     }
 
     fn hostile(&mut self, nodes: usize, rules: Rules) {
-        let old = |old, regions| Rules {
+        let old = |old, searches_regions| Rules {
             old,
-            regions,
+            dht: Config {
+                searches_regions,
+                ..rules.dht
+            },
             ..rules
         };
         let tried = [
@@ -263,29 +309,33 @@ impl Reports {
         ];
         let title = format!("Hostile nodes in a network of {nodes}, links of 10 to 90 ms one way");
         let columns = [
-            "newest, DHT alone",
-            "newest, with swarm members",
+            "newest found",
             "first valid, median",
             "95 %",
-            "questions",
+            "requests",
+            "newest found by routine checks",
+            "their requests",
         ];
         let mut report = Report::new(&title, &columns);
         for (what, found) in &tried {
             report.line(what, &lookup_line(found));
         }
-        let enough = |(_, found): &(&str, Lookups)| found.newest * 100 >= found.all * 99;
-        let met = tried.iter().take(4).all(enough);
+        let is_enough = |found: &Lookups| found.newest * 100 >= found.all * 99;
+        let mut attacks = tried.iter().take(4);
+        let met = attacks.all(|(_, found)| is_enough(&found.first) && is_enough(&found.routine));
         let goal = self.goal("the newest found by 99 % beside hostile nodes", met);
-        report.line("99 % find the newest, DHT alone", &[goal]);
+        report.line("99 % find the newest", &[goal]);
+        let hasty = scenario::hasty_authors(nodes, 200, 30_000, rules);
+        let what = "the second of two posts, 3 s before going offline";
+        let goal = self.goal(what, is_enough(&hasty));
+        report.line(what, &[percent(hasty.newest, hasty.all), goal]);
         self.all.push(report);
     }
 
     fn lived(&mut self, lived: &Lived) {
         let title = format!(
-            "{} of {} nodes there at a time, sessions of four hours on average, {} hours, {FOLLOWS} follows each",
-            lived.online,
-            lived.online * 2,
-            lived.hours
+            "{} nodes online, with sessions of four hours on average",
+            lived.online
         );
         let mut report = Report::new(&title, &["value"]);
         let found = &lived.lookups;
@@ -320,8 +370,41 @@ impl Reports {
         let met = found.any * 1000 >= found.all * 999;
         let goal = self.goal("99.9 % of lookups succeed", met);
         report.line("99.9 % of lookups succeed", &[goal]);
+        let what = "the first record no later than with libp2p's lookups";
+        let goal = self.goal(what, found.first.at(0.5) <= FIRST_RECORD);
+        report.line(what, &[goal]);
         self.all.push(report);
-        self.all.push(upkeep(&lived.tally));
+        for (class, tally) in lived.tallies.iter().enumerate() {
+            self.upkeep(tally, FOLLOWS[class], MOST_UPKEEP[class]);
+        }
+    }
+
+    /// Daily traffic per node, by cause.
+    fn upkeep(&mut self, tally: &Tally, follows: usize, most: f64) {
+        let title = format!("A day of a node with {follows} follows");
+        let columns = ["queries", "requests", "dials", "failed dials", "MB"];
+        let mut report = Report::new(&title, &columns);
+        for (why, cost) in tally.costs.iter().filter(|(why, _)| **why != Why::Sample) {
+            let counts = [cost.queries, cost.requests, cost.dials, cost.failed_dials];
+            let mut values = Vec::from(counts.map(|count| number(count as f64 / tally.days(), 0)));
+            values.push(number(cost.bytes as f64 / tally.days() / 1e6, 1));
+            report.line(&format!("{why:?}"), &values);
+        }
+        let megabytes = tally.daily(|cost| cost.bytes) / 1e6;
+        let what = format!("MB in all, at most {most}");
+        let goal = self.goal(&what, megabytes <= most);
+        report.line(&what, &[number(megabytes, 1), goal]);
+        let checks = tally.costs.get(&Why::Check).copied().unwrap_or_default();
+        let what = format!("requests of a routine lookup, at most {ROUTINE_BUDGET}");
+        let goal = self.goal(&what, checks.most_requests <= ROUTINE_BUDGET);
+        report.line(&what, &[checks.most_requests.to_string(), goal]);
+        let (covered, all) = tally.covered;
+        let share = percent(covered as usize, all as usize);
+        report.line(
+            "follows with a connected follower, if any is online",
+            &[share],
+        );
+        self.all.push(report);
     }
 }
 
@@ -369,57 +452,13 @@ fn lookups_beside(line: &mut dyn FnMut(&str, String, String), real: &Measured, m
     );
 }
 
-fn lookup_line(found: &Lookups) -> [String; 5] {
+fn lookup_line(Found { first, routine, .. }: &Found) -> [String; 6] {
     [
-        percent(found.newest, found.all),
-        percent(found.by_any_way, found.all),
-        format!("{} ms", number(found.first.at(0.5), 0)),
-        format!("{} ms", number(found.first.at(0.95), 0)),
-        number(found.questions.mean(), 1),
+        percent(first.newest, first.all),
+        format!("{} ms", number(first.first.at(0.5), 0)),
+        format!("{} ms", number(first.first.at(0.95), 0)),
+        number(first.questions.mean(), 1),
+        percent(routine.newest, routine.all),
+        number(routine.questions.mean(), 1),
     ]
-}
-
-/// Daily traffic per node, by cause.
-fn upkeep(tally: &Tally) -> Report {
-    let columns = ["lookups a node and day", "IP kB a node and day"];
-    let mut report = Report::new("What a node does a day, and what that costs", &columns);
-    let days = tally.days();
-    let mean = tally.mean();
-    let mut all = 0.0;
-    for (what, why) in [
-        ("routing table refreshed (modelled)", Why::Refresh),
-        ("followed rows looked after", Why::Look),
-        ("rows put", Why::Put),
-        ("regions searched, by parts", Why::Part),
-        ("density", Why::Probe),
-        ("keepers searched (modelled)", Why::Search),
-        ("feeds announced (modelled)", Why::Provide),
-    ] {
-        let lookups = tally.lookups[why as usize] as f64 / days;
-        // Lookups that are only counted are assumed to cost the mean of the simulated ones.
-        let bytes = match tally.questions[why as usize] {
-            0 => lookups * mean * tally.exchange(),
-            _ => tally.bytes(why) / days,
-        };
-        all += bytes;
-        report.line(what, &[number(lookups, 1), number(bytes / 1000.0, 0)]);
-    }
-    for (what, times, bytes) in [
-        ("rows sent", tally.stores, tally.store_bytes as f64),
-        ("connections", tally.dials, (tally.dials * DIAL) as f64),
-    ] {
-        all += bytes / days;
-        let times = number(times as f64 / days, 0);
-        report.line(what, &[times, number(bytes / days / 1000.0, 0)]);
-    }
-    let rate = format!(
-        "{} ({} B/s)",
-        number(all / 1000.0, 0),
-        number(all / 86_400.0, 0)
-    );
-    report.line(
-        "all of it, both directions of what it begins",
-        &[String::new(), rate],
-    );
-    report
 }

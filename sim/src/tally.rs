@@ -3,94 +3,127 @@
 //! Bytes are counted at the IP level: messages as `protocol` and libp2p encode them, plus TCP,
 //! Noise and yamux overhead.
 
+use std::collections::BTreeMap;
+
+use ourspace_protocol::{
+    machine::dht::{Request, Response},
+    time::Millis,
+};
+
 /// Overhead per message in bytes: IP and TCP (40), yamux (12), Noise (18) and the ACK packet (40).
 pub const AROUND: u64 = 110;
 /// Size of a Kademlia request: key, type and the stream's protocol name.
-pub const QUESTION: u64 = 110 + AROUND;
-/// Size of one node in a response: its ID and four addresses.
-pub const NAMED: u64 = 100;
+const REQUEST: u64 = 110 + AROUND;
+/// Size of one node in a message: its ID and four addresses.
+const LISTED: u64 = 100;
 /// Size of a response that lists no nodes.
-pub const ANSWER: u64 = 20 + 2 * AROUND;
-/// Bytes to set up a connection: TCP, Noise, yamux, identify and interests.
+const RESPONSE: u64 = 20 + 2 * AROUND;
+/// Bytes to set up a connection: TCP, Noise, yamux, identify and the greeting.
 pub const DIAL: u64 = 4_500;
+/// Bytes of a dial that nobody answers: four addresses, each with four SYN packets.
+pub const FAILED_DIAL: u64 = 1_000;
+/// Bytes of a topic in `interests`.
+pub const TOPIC: u64 = 17;
+/// Bytes for each account that both ends of a new connection follow: `ask`, `mailboxes` and `graft`, both ways.
+pub const SHARED: u64 = 2 * (31 + 27 + 19);
 
-/// The cause of a lookup or put.
+/// The bytes of a request and its response.
+#[must_use]
+pub fn exchange(request: &Request, response: &Response) -> u64 {
+    let payload = match request {
+        Request::PutEntry(_, entry) => entry.len() as u64,
+        Request::AddProvider(_) => LISTED,
+        _ => response.entry.as_ref().map_or(0, Vec::len) as u64,
+    };
+    let listed = response.referrals.len() + response.providers.len();
+    REQUEST + RESPONSE + payload + listed as u64 * LISTED
+}
+
+/// A measured lookup.
+#[derive(Clone, Copy, Debug)]
+pub struct Sample {
+    /// The author's index.
+    pub author: u32,
+    /// Timestamp of the newest existing record.
+    pub wanted: Millis,
+    /// Timestamp of the newest record found.
+    pub found: Option<Millis>,
+    /// When it began.
+    pub begun: Millis,
+    /// The time to the first valid record, and the responses that led to it.
+    pub first: Option<(Millis, u8)>,
+    /// Its requests, once it has ended.
+    pub requests: Option<u32>,
+}
+
+/// The cause of traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Why {
     /// A routing table refresh.
     Refresh,
-    /// A lookup of a followed account's DHT entry.
-    Look,
-    /// Storing a DHT entry.
-    Put,
     /// A density probe.
     Probe,
-    /// A provider lookup.
+    /// A lookup of a followed account's DHT entry.
+    Check,
+    /// Storing a DHT entry.
+    Put,
+    /// A search for an account's followers.
     Search,
+    /// A search for senders of notices.
+    Inbox,
     /// Publishing a provider record.
     Provide,
-    /// A lookup of an account that is not followed.
+    /// A connection to a provider, a lost peer or one from the last run.
+    Swarm,
+    /// A measured lookup, which is no upkeep.
     Sample,
-    /// Part of a region search around a Sybil cluster.
-    Part,
 }
 
-/// Counters for the whole network.
-#[derive(Clone, Debug, Default)]
-pub struct Tally {
-    /// Lookups, by cause.
-    pub lookups: [u64; 8],
-    /// Requests, by cause.
-    pub questions: [u64; 8],
-    /// Responses, and the total nodes listed in them.
-    pub answers: (u64, u64),
-    /// DHT entries sent.
-    pub stores: u64,
-    /// Total bytes of `stores`.
-    pub store_bytes: u64,
+/// What one cause has cost.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Cost {
+    /// Queries that have ended.
+    pub queries: u64,
+    /// Requests, also those that failed.
+    pub requests: u64,
+    /// The most requests of one query that did not search a region.
+    pub most_requests: u32,
+    /// Queries that searched a region.
+    pub regions: u64,
     /// New connections.
     pub dials: u64,
-    /// Region searches.
-    pub regions: u64,
-    /// Total online time of all nodes in milliseconds.
-    pub online: u64,
-    /// Rejected DHT entries, by reason.
-    pub refused: std::collections::BTreeMap<String, u64>,
+    /// Dials of offline nodes.
+    pub failed_dials: u64,
+    /// Bytes in both directions, including those of the dials.
+    pub bytes: u64,
+}
+
+/// Counters for a class of nodes.
+#[derive(Clone, Debug, Default)]
+pub struct Tally {
+    /// The cost of what these nodes have started.
+    pub costs: BTreeMap<Why, Cost>,
+    /// Their total online time.
+    pub online: Millis,
+    /// Samples of their follows that another online node has: those with a connected follower, and all.
+    pub covered: (u64, u64),
 }
 
 impl Tally {
-    /// Mean IP bytes of a request and its response.
-    #[must_use]
-    pub fn exchange(&self) -> f64 {
-        let (answers, named) = self.answers;
-        (QUESTION + ANSWER) as f64 + (named * NAMED) as f64 / answers.max(1) as f64
-    }
-
-    /// Records a lookup and its request count.
-    pub fn lookup(&mut self, why: Why, questions: u64) {
-        self.lookups[why as usize] += 1;
-        self.questions[why as usize] += questions;
-    }
-
-    /// Mean requests per fully simulated lookup.
-    #[must_use]
-    pub fn mean(&self) -> f64 {
-        let really =
-            [Why::Look, Why::Put, Why::Probe, Why::Sample, Why::Part].map(|why| why as usize);
-        let lookups: u64 = really.iter().map(|why| self.lookups[*why]).sum();
-        let questions: u64 = really.iter().map(|why| self.questions[*why]).sum();
-        questions as f64 / lookups.max(1) as f64
-    }
-
-    /// Request and response bytes for one cause.
-    #[must_use]
-    pub fn bytes(&self, why: Why) -> f64 {
-        self.questions[why as usize] as f64 * self.exchange()
+    /// The counters of a cause.
+    pub fn of(&mut self, why: Why) -> &mut Cost {
+        self.costs.entry(why).or_default()
     }
 
     /// Total online time in node-days.
     #[must_use]
     pub fn days(&self) -> f64 {
         self.online as f64 / (24.0 * 60.0 * 60.0 * 1000.0)
+    }
+
+    /// A counter of all upkeep, for each node and day.
+    pub fn daily(&self, counter: impl Fn(&Cost) -> u64) -> f64 {
+        let upkeep = self.costs.iter().filter(|(why, _)| **why != Why::Sample);
+        upkeep.map(|(_, cost)| counter(cost)).sum::<u64>() as f64 / self.days()
     }
 }

@@ -1,22 +1,25 @@
-//! The simulated network: nodes, latencies and connections.
+//! The simulated network: its nodes, latencies and events.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
-
-use ourspace_protocol::{machine::rng::Rng, time::Millis};
+use ourspace_protocol::{
+    machine::{
+        dht::{Config, Position, Request, RequestId, Response},
+        rng::Rng,
+    },
+    time::Millis,
+};
 
 use crate::{
     accounts::{Accounts, BEGIN},
-    goal::{Goal, Region, Sample},
-    keys::Place,
-    node::{Kind, Link, Node},
-    query::{Ask, Query},
+    node::{self, Id, Kind, Node},
     queue::Queue,
-    table::Id,
-    tally::Tally,
+    tally::{Cost, Sample, Tally, Why},
 };
 
-/// Connection limit per node, as in production.
+/// The default connection limit.
 pub const CONNECTIONS: usize = 150;
+/// A node with more follows than this counts as having many.
+const FEW_FOLLOWS: usize = 100;
+
 /// Round-trip counts, as measured on real nodes ([`crate::real`]).
 #[derive(Clone, Copy, Debug)]
 pub struct Trips {
@@ -35,8 +38,8 @@ impl Trips {
     };
 }
 
-/// Timeout for an unresponsive node, as in libp2p's Kademlia.
-const REQUEST_TIMEOUT: Millis = 10_000;
+/// libp2p's timeout for a dial.
+const DIAL_TIMEOUT: Millis = 10_000;
 
 /// One-way latency.
 #[derive(Clone, Copy, Debug)]
@@ -50,16 +53,14 @@ pub enum Delay {
 /// Network parameters.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
-    /// Nodes that store each DHT entry (Kademlia's k).
-    pub replicas: usize,
+    /// The settings of each node's DHT client.
+    pub dht: Config,
+    /// The connection limit.
+    pub connections: usize,
     /// Link latency.
     pub delay: Delay,
     /// Round trips per dial and request.
     pub trips: Trips,
-    /// Interval between routing table refreshes.
-    pub refresh: Millis,
-    /// Whether Sybil clusters trigger a region search, as in production.
-    pub regions: bool,
     /// Whether hostile nodes return a stale entry rather than none.
     pub old: bool,
 }
@@ -69,50 +70,47 @@ impl Rules {
     #[must_use]
     pub fn real() -> Self {
         Self {
-            replicas: 20,
+            dht: Config {
+                replicas: 20,
+                slowness: 1,
+                searches_regions: true,
+            },
+            connections: CONNECTIONS,
             delay: Delay::Between(10, 90),
             trips: Trips::USUAL,
-            refresh: 60 * 60 * 1000,
-            regions: true,
             old: false,
         }
     }
 }
 
+/// Something that happens to a node, unless it has stopped since.
+#[derive(Debug)]
+pub enum NodeEvent {
+    /// Its request arrives at the other node, over a new connection if need be.
+    Request(RequestId, Request, Why),
+    /// A response arrives, or the request fails.
+    Response(RequestId, Option<Response>),
+    /// Its dial of a peer ends. If it fails, these attempts are left.
+    Dial(Id, std::ops::Range<u32>),
+    /// Its timer fires, unless it was rescheduled.
+    Wake(Millis),
+    /// It prunes its connections, and notices lost ones.
+    Tick,
+    /// It searches for senders of notices: to its own account, or else to a followed one.
+    PollInbox(bool),
+}
+
 /// A simulation event.
 #[derive(Debug)]
 pub enum Event {
-    /// A response arrives or a request fails.
-    Answer(u64, Ask),
-    /// A lookup may have enough responses.
-    Settle(u64),
-    /// A DHT entry arrives at a node.
-    Store(Id, u32, std::sync::Arc<[u8]>),
-    /// A node responds in a region search.
-    Told(u64, Id),
+    /// One for a node, with the number of times that it had stopped.
+    Node(Id, u32, NodeEvent),
     /// A node goes online or offline.
     Toggle(Id),
-    /// A node's maintenance timer fires, unless it was rescheduled.
-    Wake(Id, Millis),
-    /// A node refreshes its routing table.
-    Refresh(Id),
     /// An author posts, if online.
     Post(u32),
     /// A random node looks up a random account.
     Sample,
-}
-
-/// Operations in progress.
-#[derive(Debug, Default)]
-pub struct Open {
-    /// Lookups.
-    pub queries: HashMap<u64, Query<Goal>>,
-    /// Region searches.
-    pub regions: HashMap<u64, Region>,
-    /// Counter for operation IDs.
-    pub next: u64,
-    /// Providers and the time of their records, by author.
-    pub keepers: BTreeMap<u32, VecDeque<(Id, Millis)>>,
 }
 
 /// The network.
@@ -120,18 +118,14 @@ pub struct Open {
 pub struct World {
     /// Nodes by index. An honest node hosts the author with the same index.
     pub nodes: Vec<Node>,
-    /// Nodes sorted by keyspace position.
-    pub sorted: Vec<(Place, Id)>,
-    /// The hostile nodes.
-    pub hostile: Vec<(Place, Id)>,
+    /// The positions of the hostile nodes.
+    pub hostile: Vec<Position>,
     /// Authors.
     pub accounts: Accounts,
     /// Scheduled events.
     pub queue: Queue<Event>,
-    /// Operations in progress.
-    pub open: Open,
-    /// Activity and traffic counters.
-    pub tally: Tally,
+    /// Counters for the nodes with few follows, and for those with many.
+    pub tallies: [Tally; 2],
     /// Results of sample lookups.
     pub samples: Vec<Sample>,
     /// The random number generator.
@@ -144,29 +138,67 @@ impl World {
     /// Creates a network of `nodes` nodes and `authors` authors in its initial state.
     #[must_use]
     pub fn new(nodes: usize, authors: usize, rules: Rules, seed: u64) -> Self {
-        let number = |at: usize| at as u64 + seed * 1_000_000;
-        let nodes = (0..nodes).map(|at| Node::new(number(at), rules.replicas));
-        let mut world = Self {
-            nodes: nodes.collect(),
-            sorted: Vec::new(),
+        let mut dice = Rng::new(seed * 31 + 7);
+        let node = |id| Node::new(node::position(id, seed), rules.dht, &mut dice);
+        Self {
+            nodes: (0..nodes as Id).map(node).collect(),
             hostile: Vec::new(),
             accounts: Accounts::new(authors),
             queue: Queue::new(BEGIN),
-            open: Open::default(),
-            tally: Tally::default(),
+            tallies: Default::default(),
             samples: Vec::new(),
-            dice: Rng::new(seed * 31 + 7),
+            dice,
             rules,
-        };
-        world.sort();
-        world
+        }
     }
 
-    /// Rebuilds `sorted` after nodes were added.
-    pub fn sort(&mut self) {
-        let nodes = self.nodes.iter().enumerate();
-        self.sorted = nodes.map(|(id, node)| (node.place, id as Id)).collect();
-        self.sorted.sort_unstable();
+    /// Runs the simulation up to `until`.
+    pub fn run(&mut self, until: Millis) {
+        while let Some(event) = self.queue.next(until) {
+            match event {
+                Event::Node(id, stops, event) if self.node(id).stops == stops => {
+                    self.handle(id, event);
+                }
+                Event::Node(..) => {}
+                Event::Toggle(id) => self.toggle(id),
+                Event::Post(author) => self.post(author),
+                Event::Sample => self.sample(),
+            }
+        }
+    }
+
+    fn handle(&mut self, id: Id, event: NodeEvent) {
+        let now = self.now();
+        match event {
+            NodeEvent::Request(request_id, request, why) => {
+                return self.serve(id, request_id, &request, why);
+            }
+            NodeEvent::Response(request, response) => {
+                self.node_mut(id).run.dht.respond(request, response, now);
+            }
+            NodeEvent::Dial(peer, attempts) => self.dialed(id, peer, attempts),
+            NodeEvent::Wake(at) => self.wake(id, at),
+            NodeEvent::Tick => self.tick(id),
+            NodeEvent::PollInbox(is_own) => self.poll_inbox(id, is_own),
+        }
+        self.drive(id);
+    }
+
+    /// Schedules an event for a node.
+    pub fn after(&mut self, delay: Millis, id: Id, event: NodeEvent) {
+        let event = Event::Node(id, self.node(id).stops, event);
+        self.queue.at(self.now() + delay, event);
+    }
+
+    /// The counters of a node's class.
+    pub fn tally(&mut self, id: Id) -> &mut Tally {
+        let has_many = self.node(id).follows.len() > FEW_FOLLOWS;
+        &mut self.tallies[usize::from(has_many)]
+    }
+
+    /// The counters for something that a node has started.
+    pub fn cost(&mut self, id: Id, why: Why) -> &mut Cost {
+        self.tally(id).of(why)
     }
 
     /// The current virtual time.
@@ -208,142 +240,46 @@ impl World {
         }
     }
 
-    /// Time from a request by `a` to the response from `b`, including any dial.
-    pub fn trip(&mut self, a: Id, b: Id) -> Millis {
-        let trip = self.delay(a, b) * 2;
-        if !self.node(b).online {
-            // Half of the offline nodes' hosts refuse the connection; the rest time out.
-            let silent = (a ^ b) & 1 == 0;
-            return if silent { REQUEST_TIMEOUT } else { trip };
-        }
-        if self.node(a).is_connected(b) {
-            return times(trip, self.rules.trips.ask);
-        }
-        self.tally.dials += 1;
-        times(trip, self.rules.trips.dial + self.rules.trips.ask)
-    }
-
-    /// Connects two online nodes.
-    pub fn connect(&mut self, a: Id, b: Id) {
-        if a == b || self.node(a).is_connected(b) {
-            return;
-        }
-        let overlap = self.meet(a, b);
-        let since = self.now();
-        for (one, other) in [(a, b), (b, a)] {
-            let place = self.node(other).place;
-            let node = self.node_mut(one);
-            node.table.insert(other, place);
-            node.links.push(Link {
-                peer: other,
-                overlap,
-                since,
-            });
-        }
-        for one in [a, b] {
-            while self.node(one).links.len() > CONNECTIONS {
-                let links = self.node(one).links.iter();
-                let least = links.min_by_key(|link| (link.overlap, link.since));
-                match least.map(|link| link.peer) {
-                    Some(peer) => self.disconnect(one, peer),
-                    None => break,
-                }
-            }
-        }
-    }
-
-    /// Syncs two nodes' records for their common follows, and returns the number of those follows.
-    fn meet(&mut self, a: Id, b: Id) -> u16 {
-        let theirs = self.node(b).follows.clone();
-        let mut overlap = 0;
-        for (at_b, (author, had)) in theirs.into_iter().enumerate() {
-            let Some(at_a) = self.node(a).follow(author) else {
-                continue;
-            };
-            overlap += 1;
-            let newest = had.max(self.node(a).follows[at_a].1);
-            self.node_mut(a).follows[at_a].1 = newest;
-            self.node_mut(b).follows[at_b].1 = newest;
-        }
-        overlap
-    }
-
-    /// Ends a connection.
-    pub fn disconnect(&mut self, a: Id, b: Id) {
-        for (one, other) in [(a, b), (b, a)] {
-            let place = self.node(other).place;
-            let node = self.node_mut(one);
-            node.links.retain(|link| link.peer != other);
-            node.table.disconnected(other, place);
-        }
-    }
-
-    /// How many connected nodes follow an author.
+    /// The time of a number of round trips between two nodes.
     #[must_use]
-    pub fn members(&self, id: Id, author: u32) -> usize {
-        let links = self.node(id).links.iter().filter(|link| link.overlap > 0);
-        links
-            .filter(|link| self.node(link.peer).follow(author).is_some())
-            .count()
+    pub fn trips(&self, a: Id, b: Id, number: f64) -> Millis {
+        (2.0 * self.delay(a, b) as f64 * number).round() as Millis
     }
 
-    /// Models the result of a routing table refresh: drops offline nodes and fills free slots with
-    /// online ones.
-    pub fn refresh(&mut self, id: Id) {
-        let own = self.node(id).place;
-        let nodes = &self.nodes;
-        let mut table = self.node(id).table.clone();
-        table.retain(|id| nodes[id as usize].online);
-        let mut begin = 0;
-        let mut end = self.sorted.len();
-        for bit in 0..127 {
-            if end - begin <= 1 {
-                break;
-            }
-            // Select the nodes that share the prefix but differ in the next bit.
-            let mask = 1_u128 << (127 - bit);
-            let middle = {
-                let split = (own >> (127 - bit) | 1) << (127 - bit);
-                begin + self.sorted[begin..end].partition_point(|(place, _)| *place < split)
-            };
-            let other = if own & mask == 0 {
-                middle..end
-            } else {
-                begin..middle
-            };
-            (begin, end) = if own & mask == 0 {
-                (begin, middle)
-            } else {
-                (middle, end)
-            };
-            let room = table.room(bit);
-            for at in picks(&mut self.dice, other, room) {
-                let (place, id) = self.sorted[at];
-                if self.nodes[id as usize].online {
-                    table.hear(id, place);
+    /// The time until a dial ends.
+    #[must_use]
+    pub fn dial_time(&self, a: Id, b: Id) -> Millis {
+        match self.node(b).online {
+            true => self.trips(a, b, self.rules.trips.dial),
+            // Half of the offline nodes' hosts refuse the connection; the rest time out.
+            false if (a ^ b) & 1 == 0 => DIAL_TIMEOUT,
+            false => self.trips(a, b, 1.0),
+        }
+    }
+
+    /// Gives each online node the routing table of one that has run for long: k online nodes in each bucket.
+    pub fn fill_tables(&mut self) {
+        let online = self.nodes.iter().filter(|node| node.online);
+        let mut all = Vec::from_iter(online.map(|node| node.position));
+        all.sort_unstable();
+        let now = self.now();
+        for own in all.iter().copied() {
+            let mut rest = &all[..];
+            for bit in 0..u128::BITS {
+                let is_set = |one: &Position| one.0 << bit >> 127 == 1;
+                let (low, high) = rest.split_at(rest.partition_point(|one| !is_set(one)));
+                let bucket = if is_set(&own) { low } else { high };
+                rest = if is_set(&own) { high } else { low };
+                let step = bucket.len().div_ceil(self.rules.dht.replicas).max(1);
+                for stretch in bucket.chunks(step) {
+                    let chosen = stretch[self.dice.below(stretch.len() as u64) as usize];
+                    let dht = &mut self.node_mut(node::id_at(own)).run.dht;
+                    dht.add_node(chosen, false, now);
+                }
+                if rest.len() <= 1 {
+                    break;
                 }
             }
         }
-        let known: Vec<_> = table.ids().map(|id| self.node(id).key).collect();
-        let node = self.node_mut(id);
-        node.table = table;
-        let key = node.key;
-        node.machines.density.note_known(&key, &known);
-    }
-}
-
-fn times(trip: Millis, number: f64) -> Millis {
-    (trip as f64 * number).round() as Millis
-}
-
-/// Samples enough indexes from `range` to expect `capacity` online nodes among them.
-fn picks(dice: &mut Rng, range: std::ops::Range<usize>, capacity: usize) -> Vec<usize> {
-    let all = range.len();
-    match capacity {
-        0 => Vec::new(),
-        _ if all <= capacity * 8 => dice.take(range.collect(), all),
-        _ => (0..capacity * 4)
-            .map(|_| range.start + dice.below(all as u64) as usize)
-            .collect(),
     }
 }

@@ -12,41 +12,82 @@ fn is_share(least: f64, part: usize, of: usize) -> bool {
     of > 0 && part as f64 >= least * of as f64
 }
 
-fn rules(old: bool, regions: bool) -> Rules {
-    Rules {
+fn rules(old: bool, searches_regions: bool) -> Rules {
+    let mut rules = Rules {
         old,
-        regions,
         ..Rules::real()
+    };
+    rules.dht.searches_regions = searches_regions;
+    rules
+}
+
+fn assert_found(lookups: &[&Lookups]) {
+    for found in lookups {
+        assert!(
+            is_share(0.99, found.newest, found.all),
+            "{} of {}",
+            found.newest,
+            found.all
+        );
     }
 }
 
 #[test]
-fn records_are_found_under_churn() {
-    let lived = scenario::live(120, 4, 1, Rules::real());
+fn records_are_found_under_churn_for_little_upkeep() {
+    let lived = scenario::live(120, u32::MAX, 1, Rules::real());
     let found = &lived.lookups;
-    assert!(found.all > 500);
-    assert!(is_share(0.995, found.any, found.all), "{found:?}");
-    // Lookups should rarely trigger puts, because DHT entries stay where they are stored.
-    let looks = lived.tally.lookups[Why::Look as usize];
-    let puts = lived.tally.lookups[Why::Put as usize];
-    assert!(puts * 10 < looks, "{puts} puts, {looks} looks");
+    assert!(found.all > 500 && is_share(0.999, found.any, found.all));
+    let tally = &lived.tallies[0];
+    assert!(tally.daily(|cost| cost.bytes) < 20e6, "{tally:?}");
+    assert!(tally.costs[&Why::Check].most_requests <= 40, "{tally:?}");
+}
+
+#[test]
+fn ten_times_the_nodes_cost_a_lookup_less_than_twice_the_requests_and_bytes() {
+    let [small, large] = [200, 2_000].map(|nodes| {
+        let connections = 30;
+        let rules = Rules {
+            connections,
+            ..Rules::real()
+        };
+        let found = scenario::honest(nodes, 20, connections, rules);
+        assert_found(&[&found.first, &found.routine]);
+        assert!(found.routine.questions.at(1.0) <= 40.0 && found.first.questions.mean() <= 40.0);
+        found.cost
+    });
+    assert!(
+        large.requests < 2 * small.requests && large.bytes < 2 * small.bytes,
+        "{small:?} {large:?}"
+    );
+    assert!(large.bytes / large.queries < 200_000, "{large:?}");
 }
 
 #[test]
 fn lookups_succeed_with_ten_percent_hostile_nodes() {
     for old in [false, true] {
         let found = scenario::tenth_hostile(400, 20, rules(old, true));
-        assert!(is_share(0.99, found.newest, found.all), "{old}: {found:?}");
+        assert_found(&[&found.first, &found.routine]);
     }
 }
 
 #[test]
 fn forty_sybils_eclipse_an_entry_only_without_region_search() {
-    let tried = |regions| -> Lookups { scenario::crowded(600, 1, rules(true, regions)) };
-    let with = tried(true);
-    assert!(is_share(0.99, with.newest, with.all), "{with:?}");
-    let without = tried(false);
-    assert!(!is_share(0.5, without.newest, without.all), "{without:?}");
+    let with = scenario::crowded(600, 1, rules(true, true));
+    assert_found(&[&with.first, &with.routine]);
+    let without = scenario::crowded(600, 1, rules(true, false)).first;
+    assert!(
+        !is_share(0.5, without.newest, without.all),
+        "{} of {}",
+        without.newest,
+        without.all
+    );
+}
+
+#[test]
+fn an_author_who_posts_twice_and_goes_offline_leaves_the_newer_record() {
+    for pause in [500, 30_000] {
+        assert_found(&[&scenario::hasty_authors(400, 20, pause, Rules::real())]);
+    }
 }
 
 #[test]

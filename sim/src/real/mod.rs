@@ -1,6 +1,7 @@
 //! Real in-process nodes on a memory transport with latency, used to validate the model.
 
 mod net;
+pub mod traffic;
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +13,7 @@ use ourspace_protocol::{
 };
 use tokio::task::JoinSet;
 
-pub use self::net::{Came, Net, mean, total};
+pub use self::net::{Came, Net, Transport, mean, total};
 use crate::{accounts::Accounts, figures::Values};
 
 /// Number of lookups, each for a different account by a different node.
@@ -55,14 +56,17 @@ pub struct Measured {
 /// # Errors
 /// If a node fails to start or stops early.
 pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
-    let mut net = Net::start(nodes, delay).await?;
+    let mut net = Net::start(nodes, Transport::Memory(delay)).await?;
     let response = net.rest().await?;
     let mut measured = Measured {
         degree: mean(&response, |one| one.peers.len()),
         routing: mean(&response, |one| one.routing),
         ..Measured::default()
     };
-    lookups(&net, &mut measured).await?;
+    put_all(&net).await?;
+    // Let other activity finish.
+    tokio::time::sleep(Duration::from_secs(8)).await;
+    look_up_all(&net, &mut measured).await?;
     measure_broadcast(&mut net, &mut measured).await?;
     // Measure this last, once discovery is idle: all handshakes share two cores.
     measured.dial = net.dial().await?;
@@ -70,8 +74,8 @@ pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
     Ok(measured)
 }
 
-/// Stores authors' DHT entries, then looks them up in batches from unrelated nodes.
-async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
+/// Stores the authors' DHT entries.
+async fn put_all(net: &Net) -> Result<()> {
     let accounts = Accounts::new(LOOKUPS + 1);
     let signed = net::now();
     let mut putting = JoinSet::new();
@@ -91,8 +95,12 @@ async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
             ensure!(stored??.holders > 0, "a row was put nowhere");
         }
     }
-    // Let other activity finish.
-    tokio::time::sleep(Duration::from_secs(8)).await;
+    Ok(())
+}
+
+/// Looks them up in batches from unrelated nodes.
+async fn look_up_all(net: &Net, measured: &mut Measured) -> Result<()> {
+    let accounts = Accounts::new(LOOKUPS + 1);
     let before = net.status().await?;
     let mut looking = JoinSet::new();
     for author in 1..=LOOKUPS {

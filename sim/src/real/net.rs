@@ -30,7 +30,16 @@ pub struct Net {
     nodes: Vec<Running>,
     tasks: JoinSet<()>,
     stop: CancellationToken,
-    delay: Duration,
+    transport: Transport,
+}
+
+/// How the nodes are connected.
+#[derive(Clone, Copy, Debug)]
+pub enum Transport {
+    /// In memory, with this one-way latency.
+    Memory(Duration),
+    /// On loopback, with this connection limit.
+    Tcp(u32),
 }
 
 #[derive(Debug)]
@@ -56,33 +65,42 @@ pub(super) fn now() -> Millis {
     since.map_or(0, |since| since.as_millis() as Millis)
 }
 
-fn config(number: usize, peers: Vec<String>, delay: Duration) -> Config {
+fn config(number: usize, peers: Vec<String>, transport: Transport) -> Config {
     let seed = sha256(&[b"sim/real".as_slice(), &number.to_le_bytes()].concat());
-    Config {
-        listen: vec!["/memory/0".to_owned()],
-        peers,
-        memory_delay: delay,
-        ..Config::alone(seed, Arc::new(now))
+    let mut config = Config::alone(seed, Arc::new(now));
+    config.peers = peers;
+    match transport {
+        Transport::Memory(delay) => {
+            config.listen = vec!["/memory/0".to_owned()];
+            config.memory_delay = delay;
+        }
+        Transport::Tcp(connections) => {
+            config.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
+            config.budget.connections = connections;
+            // All nodes share this process.
+            config.budget.memory = usize::MAX;
+        }
     }
+    config
 }
 
 impl Net {
-    /// Starts `number` nodes, each bootstrapping from earlier ones, with one-way latency `delay`.
+    /// Starts `number` nodes, each bootstrapping from earlier ones.
     ///
     /// # Errors
     /// If a node fails to start or stops early.
-    pub async fn start(number: usize, delay: Duration) -> Result<Self> {
+    pub async fn start(number: usize, transport: Transport) -> Result<Self> {
         let mut net = Self {
             nodes: Vec::new(),
             tasks: JoinSet::new(),
             stop: CancellationToken::new(),
-            delay,
+            transport,
         };
         for at in 0..number {
-            let known = [0, at / 2, at.saturating_sub(1)];
+            let known = [at / 3, at / 2, at.saturating_sub(1)];
             let known = known.iter().filter_map(|at| net.nodes.get(*at));
             let known = known.map(|node| node.address.clone()).collect();
-            let (node, events, task) = Task::new(&config(at, known, delay))?;
+            let (node, events, task) = Task::new(&config(at, known, transport))?;
             let peer = task.peer();
             net.tasks.spawn(task.run(net.stop.clone()));
             let address = loop {
@@ -172,7 +190,7 @@ impl Net {
         let config = config(
             self.nodes.len() + number,
             known.into_iter().collect(),
-            self.delay,
+            self.transport,
         );
         let begin = Instant::now();
         let (node, _events, task) = Task::new(&config)?;
@@ -198,7 +216,7 @@ impl Net {
         for follower in self.nodes.iter().skip(1) {
             follower.node.join(account, Heads::new(), false).await;
         }
-        // All nodes bootstrapped from the author. If it joined first, the tree would be a star.
+        // If the author joined first, the tree would be a star.
         tokio::time::sleep(Duration::from_secs(5)).await;
         self.node(0).join(account, Heads::new(), true).await;
         tokio::time::sleep(Duration::from_secs(15)).await;

@@ -5,14 +5,14 @@ use std::{sync::Arc, time::Instant};
 use anyhow::{Context as _, Result};
 use ourspace_p2p::Status;
 use ourspace_protocol::announcement::Announcement;
-use ourspace_sim::real::{Net, mean, total};
+use ourspace_sim::real::{Net, Transport, mean, total};
 
 use super::{DELAY, IHAVE_WINDOW, Spread};
 
 /// Broadcasts every announcement and measures its propagation.
 pub(crate) async fn measure(nodes: usize, all: &[Arc<Announcement>]) -> Result<Spread> {
     let first = all.first().context("no news")?;
-    let mut net = Net::start(nodes, DELAY).await?;
+    let mut net = Net::start(nodes, Transport::Memory(DELAY)).await?;
     let links = mean(&net.rest().await?, |one| one.peers.len());
     net.follow(first.record().record().account).await;
     let mut pieces = Vec::new();
