@@ -65,7 +65,9 @@ function panelOf(page) {
   const text = () => page.evaluate(() => document.querySelector("#call:not([hidden])")?.innerText ?? "");
   const panel = {
     says: (wanted, timeoutMs) =>
-      until(wanted, async () => (await text()).includes(wanted), timeoutMs).catch(async (error) => assert.fail(`${error}: ${await text()}`)),
+      until(wanted, async () => (await text()).includes(wanted), timeoutMs).catch(async (error) =>
+        assert.fail(`${error}: ${await text()}`),
+      ),
     async press(action) {
       const selector = `#call:not([hidden]) [data-do=${action}]:not([hidden])`;
       await page.waitForSelector(selector);
