@@ -114,11 +114,11 @@ test("calls connect directly where NAT allows, and end clearly when they cannot 
   // A caller that reloads hangs up once it has started again, and has a record.
   await cy.open();
   await cy.go(`/messages/${bea.account}`);
-  await cy.app.locator(".call-record").nth(1).waitFor();
   await bea.call(cy.account);
-  await cy.panel.says("Incoming call");
+  await cy.page.getByText("Incoming call").waitFor();
   await bea.page.reload();
-  await cy.panel.says("Missed call", 15_000);
+  // Without the hang-up, it would ring for 20 seconds after the last renewal.
+  await cy.page.getByText("Missed call").waitFor({ timeout: 11_000 });
   await bea.go(`/messages/${cy.account}`);
   await bea.app.locator(".call-record", { hasText: "Unanswered call" }).waitFor();
   await cy.kill();

@@ -23,7 +23,9 @@ impl Service<'_> {
                 self.here
                     .may_call(self.home.store().read()?.private()?, contact)
             };
-            if self.is_paused || !may_call().unwrap_or(false) {
+            // A lost call is reported while the node starts, and its end is published afterward.
+            let must_wait = self.is_paused && instruction.lost.is_none();
+            if must_wait || !may_call().unwrap_or(false) {
                 return Err(CallError::Offline);
             }
         }
