@@ -357,7 +357,15 @@ fn a_device_that_is_not_approved_cannot_vouch_for_the_friend_list() {
     ada.start();
     ada.dial(&thief);
     crate::messages::catches_up(&thief, &ada, "Connected");
-    assert!(warns(&ada));
+    // It refuses instead if the approved device was killed between a record and its tree.
+    let said = ada
+        .shell
+        .run(&["post", "--audience", "friends", "Typed"])
+        .err;
+    assert!(
+        said.contains("could not check") || said.contains("Start that device"),
+        "{said}"
+    );
 }
 
 #[test]
