@@ -7,7 +7,7 @@ use crate::time::Millis;
 pub const ROUTINE_BUDGET: u32 = 40;
 const THOROUGH_BUDGET: u32 = 150;
 /// Longer than a dial and a request on a slow link, and far shorter than their timeouts.
-const PATIENCE: Millis = 1_500;
+const STALL_TIMEOUT: Millis = 1_500;
 /// Routine queries for one key ask the same nodes for this long, which saves dials.
 const SAMPLE_LIFETIME: Millis = 60 * 60 * 1000;
 
@@ -35,7 +35,7 @@ impl Dht {
             width: count.div_ceil(paths),
             parallel: 1,
             budget: THOROUGH_BUDGET,
-            patience: PATIENCE * self.config.slowness,
+            stall_timeout: STALL_TIMEOUT * self.config.slowness,
             near: self.radius(self.config.replicas),
             shuffled: 0,
             salt: 0,

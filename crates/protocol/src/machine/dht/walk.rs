@@ -24,7 +24,7 @@ pub(super) struct Plan {
     /// The most requests in all.
     pub(super) budget: u32,
     /// The time after which a node is no longer waited for, although its response is still taken.
-    pub(super) patience: Millis,
+    pub(super) stall_timeout: Millis,
     /// The distance up to which a node is near the target.
     pub(super) near: u128,
     /// The distance up to which nodes are asked in a secret order, so that being the closest gains an attacker nothing.
@@ -207,7 +207,7 @@ impl Walk {
                 Step::Wait | Step::Done => None,
             };
             if let Some(Candidate { node, hops, .. }) = candidate {
-                let state = State::Pending(now + self.plan.patience);
+                let state = State::Pending(now + self.plan.stall_timeout);
                 self.asked.insert(node, Asked { path, hops, state });
                 return Some(node);
             }
