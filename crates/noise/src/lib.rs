@@ -3,6 +3,8 @@
 //! Generic code is compiled in the crate that uses it, and Noise touches every byte of a connection.
 //! This crate is optimized in every profile, so that `ourspace-p2p` need not be (decision 0056).
 
+mod coalesce;
+
 use std::{fmt, iter::Once};
 
 use futures::{
@@ -17,6 +19,8 @@ use libp2p::{
     identity::Keypair,
     noise::{Config, Error},
 };
+
+use self::coalesce::Coalescing;
 
 /// The size of the read buffer. Without it, Noise would make a system call for every 8 KiB.
 const READ_BYTES: usize = 32 * 1024;
@@ -60,7 +64,7 @@ impl Noise {
 }
 
 fn erase(peer: PeerId, connection: impl Connection) -> Secured {
-    (peer, Box::new(connection))
+    (peer, Box::new(Coalescing::new(connection)))
 }
 
 impl fmt::Debug for Noise {

@@ -75,6 +75,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (
         &["tokio"],
         &[
+            "ourspace-noise",
             "ourspace-services",
             "ourspace-webapp",
             "ourspace-platform",
