@@ -88,13 +88,22 @@ fn a_revoked_device_retries_its_messages_with_backoff() {
 }
 
 #[test]
-fn doctor_reports_a_suspended_node() {
+fn commands_report_a_suspended_node_at_once() {
     let ada = without_tox(Shell::new());
     let sent = Command::new("kill").args(["-STOP", &ada.pid()]).status();
     assert!(sent.unwrap().success());
     let start = Instant::now();
     let report = ada.shell.run(&["doctor"]).out;
-    assert!(start.elapsed() < Duration::from_secs(60));
+    ada.post(&["Hello"]);
+    for command in ["peers", "stop"] {
+        let error = ada.shell.run(&[command]).err;
+        assert!(
+            error.contains("resume it with `fg`"),
+            "{command:?}: {error}"
+        );
+    }
+    assert!(ada.shell.run(&["timeline"]).ok().contains("Hello"));
+    assert!(start.elapsed() < Duration::from_secs(30));
     assert!(
         report.contains("not responding") && report.contains("is readable"),
         "{report}"

@@ -65,7 +65,10 @@ pub(super) fn check(source: &Source) -> Complaints {
     let mentions = paths::of_file(&source.file);
     let complain = |mention: &Mention| {
         let what = mention.path.join("::");
-        let is_unix = mention.path.iter().any(|name| name.starts_with("Unix"));
+        let is_unix = mention
+            .path
+            .iter()
+            .any(|name| name.starts_with("Unix") || name == "sockopt");
         let allowed =
             [NET, TOX_HELPER].contains(&source.path.as_str()) || is_unix && source.path == IPC;
         let why = if !allowed && opens_sockets(&mention.path) {

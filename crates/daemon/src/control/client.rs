@@ -68,7 +68,15 @@ impl Client {
         Ok(())
     }
 
+    /// Whether the node is known to be suspended, as by Ctrl-Z.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_suspended(&self) -> bool {
+        ipc::is_peer_suspended(self.stream.get_ref())
+    }
+
     fn send(&mut self, request: &Request) -> Result<()> {
+        anyhow::ensure!(!self.is_suspended(), UNRESPONSIVE);
         let line = serde_json::to_string(request)? + "\n";
         Ok(self.stream.get_mut().write_all(line.as_bytes())?)
     }
@@ -113,11 +121,12 @@ pub fn is_unresponsive(home: &Path) -> bool {
     let Ok(Some(mut client)) = Client::with_timeout(home, PING_TIMEOUT) else {
         return false;
     };
-    client.send(&Request::Health).is_ok()
-        && client
-            .stream
-            .fill_buf()
-            .is_err_and(|error| is_timeout(&error))
+    client.is_suspended()
+        || client.send(&Request::Health).is_ok()
+            && client
+                .stream
+                .fill_buf()
+                .is_err_and(|error| is_timeout(&error))
 }
 
 /// The network status of a data directory's node; only the user's mirrors if none runs.

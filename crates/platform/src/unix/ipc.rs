@@ -45,3 +45,26 @@ pub fn connect_blocking(path: &Path, timeout: Duration) -> io::Result<BlockingSt
     stream.set_write_timeout(Some(timeout))?;
     Ok(stream)
 }
+
+/// Whether the process at the other end is known to be suspended, as by Ctrl-Z. Only Linux tells.
+#[must_use]
+pub fn is_peer_suspended(stream: &BlockingStream) -> bool {
+    let stat =
+        peer_process(stream).and_then(|pid| fs::read_to_string(format!("/proc/{pid}/stat")).ok());
+    // The state follows the program's name, which may have any character.
+    stat.is_some_and(|stat| {
+        stat.rsplit_once(") ")
+            .is_some_and(|(_, rest)| rest.starts_with('T'))
+    })
+}
+
+#[cfg(target_os = "linux")]
+fn peer_process(stream: &BlockingStream) -> Option<i32> {
+    let peer = rustix::net::sockopt::socket_peercred(stream).ok()?;
+    Some(peer.pid.as_raw_pid())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn peer_process(_stream: &BlockingStream) -> Option<i32> {
+    None
+}

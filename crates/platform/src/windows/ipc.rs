@@ -103,6 +103,12 @@ pub fn connect_blocking(path: &Path, timeout: Duration) -> io::Result<BlockingSt
     }
 }
 
+/// Windows has no job control that suspends a process.
+#[must_use]
+pub fn is_peer_suspended(_stream: &BlockingStream) -> bool {
+    false
+}
+
 fn pause(deadline: Instant) -> io::Result<Duration> {
     (Instant::now() < deadline)
         .then_some(POLL_INTERVAL)

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_daemon::{
-    control::{Client, Request},
+    control::{Client, Request, UNRESPONSIVE},
     setup_lock::SetupLock,
 };
 use schemars::JsonSchema;
@@ -32,6 +32,9 @@ pub(super) struct Answer {
 
 pub(crate) fn run(context: &Context) -> Outcome {
     let home = &context.home;
+    if matches!(Client::connect(home), Ok(Some(node)) if node.is_suspended()) {
+        return Err(Failure::refused(UNRESPONSIVE));
+    }
     let stopped = launch::link(home).is_some();
     if let Some((process, _)) = SetupLock::holder(home) {
         ourspace_platform::process::terminate(process)?;
