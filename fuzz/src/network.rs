@@ -116,6 +116,12 @@ pub fn message(bytes: &[u8]) {
     if let Ok(hint) = message::returned::Returned::from_bytes(bytes) {
         assert_eq!(hint.to_bytes(), bytes, "one hint, two spellings");
     }
+    if let Ok(referral) = message::referral::Referral::from_bytes(bytes) {
+        assert_eq!(referral.to_bytes(), bytes, "one referral, two spellings");
+    }
+    if let Ok(message) = ourspace_protocol::thread_sync::Message::from_bytes(bytes) {
+        assert_eq!(message.to_bytes(), bytes, "one message, two spellings");
+    }
     if let Ok(message) = message::Message::from_bytes(bytes) {
         assert_eq!(message.to_bytes(), bytes, "one message, two spellings");
     }

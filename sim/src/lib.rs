@@ -21,5 +21,6 @@ pub mod queue;
 pub mod real;
 pub mod report;
 pub mod scenario;
+pub mod swarm;
 pub mod tally;
 pub mod world;

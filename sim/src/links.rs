@@ -2,11 +2,11 @@
 
 use std::{cmp::Reverse, ops::Range};
 
-use ourspace_protocol::{backoff::Backoff, time::Millis};
+use ourspace_protocol::{backoff::Backoff, machine::referrals::wanted_links, time::Millis};
 
 use crate::{
-    node::{Id, Link, Node},
-    tally::{DIAL, FAILED_DIAL, SHARED, TOPIC, Why},
+    node::{Follow, Id, Link, Node},
+    tally::{DIAL, FAILED_DIAL, SHARED, TOPIC, Why, referral},
     world::{CONNECTIONS, NodeEvent, World},
 };
 
@@ -25,6 +25,16 @@ const MANY_TOPICS: usize = 64;
 const TICK: Millis = 10_000;
 
 impl Node {
+    /// The connected followers of an author.
+    fn swarm(&self, author: u32) -> Vec<Id> {
+        let at = self.follow(author).map(|at| at as u16);
+        let links = self
+            .links
+            .iter()
+            .filter(|link| at.is_some_and(|at| link.shared.contains(&at)));
+        links.map(|link| link.peer).collect()
+    }
+
     /// For each link, whether it is a lease: one of the two oldest for a followed account.
     fn leases(&self) -> Vec<bool> {
         let mut counts = vec![0; self.follows.len()];
@@ -124,7 +134,49 @@ impl World {
                 shared.iter().map(|pair| pair[side] as u16).collect(),
             );
         }
+        for [at_a, at_b] in shared {
+            self.seek_referrals(a, at_a);
+            self.seek_referrals(b, at_b);
+        }
         true
+    }
+
+    /// Has a node with too few links in the swarm of a follow ask for more, and dial them.
+    fn seek_referrals(&mut self, id: Id, at: usize) {
+        let now = self.now();
+        let node = &mut self.nodes[id as usize];
+        let Follow {
+            author, members, ..
+        } = node.follows[at];
+        let wanted = wanted_links(node.follows.len(), self.rules.connections);
+        if !node.online || members as usize > wanted {
+            return;
+        }
+        let own = node.swarm(author);
+        for peer in
+            node.run
+                .referrals
+                .entry(author)
+                .or_default()
+                .review(&own, wanted, &mut self.dice)
+        {
+            let other = &mut self.nodes[peer as usize];
+            let theirs = other.swarm(author);
+            let mut referred =
+                other
+                    .run
+                    .referrals
+                    .entry(author)
+                    .or_default()
+                    .respond(id, &theirs, &mut self.dice);
+            self.cost(id, Why::Swarm).bytes += referral(referred.len());
+            referred.retain(|one| !own.contains(one));
+            let swarm = self.node_mut(id).run.referrals.entry(author).or_default();
+            referred.truncate(swarm.accept(peer, referred.len(), wanted, now));
+            referred
+                .into_iter()
+                .for_each(|one| self.dial(id, one, 0..1));
+        }
     }
 
     /// The indexes of the follows that two nodes have in common.
@@ -168,12 +220,12 @@ impl World {
             let node = self.node_mut(id);
             node.run.dht.disconnected(position, now);
             let mut is_alone = false;
-            for link in node.links.extract_if(.., |link| link.peer == peer) {
-                for at in link.shared {
-                    let follow = &mut node.follows[usize::from(at)];
-                    follow.members -= 1;
-                    is_alone |= follow.members == 0;
-                }
+            let lost = node.links.extract_if(.., |link| link.peer == peer);
+            for at in Vec::from_iter(lost.flat_map(|link| link.shared).map(usize::from)) {
+                let follow = &mut self.node_mut(id).follows[at];
+                follow.members -= 1;
+                is_alone |= follow.members == 0;
+                self.seek_referrals(id, at);
             }
             if is_alone {
                 self.tick_soon(id);

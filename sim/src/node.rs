@@ -6,6 +6,7 @@ use ourspace_protocol::{
     hash::sha256,
     machine::{
         dht::{Config, Dht, Position, QueryId},
+        referrals::Referrals,
         rng::Rng,
         rows::{Key, Room, Rows},
         upkeep::Upkeep,
@@ -82,6 +83,8 @@ pub struct Run {
     pub upkeep: Upkeep,
     /// Other nodes' provider records, the oldest first.
     pub providers: BTreeMap<Key, VecDeque<Id>>,
+    /// The referrals in the swarm of each followed author.
+    pub referrals: BTreeMap<u32, Referrals<Id>>,
     /// The purposes of open queries.
     pub purposes: BTreeMap<QueryId, Purpose>,
     /// The time of the next timer event.
@@ -98,6 +101,7 @@ impl Run {
             dht: Dht::new(position, config, Rng::new(rng.roll())),
             upkeep: Upkeep::new(Rng::new(rng.roll())),
             providers: BTreeMap::new(),
+            referrals: BTreeMap::new(),
             purposes: BTreeMap::new(),
             wake_at: None,
             ticks: false,

@@ -61,10 +61,24 @@ pub struct Spread {
     pub sent: Sent,
 }
 
+/// Random links among `nodes` nodes, `degree` for each on average.
+#[must_use]
+pub fn random_links(nodes: usize, degree: usize) -> Vec<Vec<Id>> {
+    let mut dice = Rng::new(74);
+    let links = |id: Id| {
+        // A ring keeps the graph connected.
+        let mut peers = vec![(id + 1) % nodes as Id];
+        peers.extend((1..degree / 2).map(|_| dice.below(nodes as u64) as Id));
+        peers
+    };
+    (0..nodes as Id).map(links).collect()
+}
+
 impl Swarm {
-    /// Creates a swarm of `nodes` nodes with mean degree `degree`.
+    /// Creates a swarm in which each node has these links.
     #[must_use]
-    pub fn new(nodes: usize, degree: usize, delay: Delay, account: Account, seed: u64) -> Self {
+    pub fn new(links: &[Vec<Id>], delay: Delay, account: Account, seed: u64) -> Self {
+        let nodes = links.len();
         let mut swarm = Self {
             nodes: (0..nodes as u64)
                 .map(|at| Push::new(at * 77 + seed))
@@ -81,13 +95,8 @@ impl Swarm {
             let known = Vec::new();
             swarm.input(id, Input::Join { account, known });
         }
-        let mut dice = Rng::new(seed * 13 + 9);
-        for id in 0..nodes as Id {
-            // A ring keeps the graph connected.
-            swarm.connect(id, (id + 1) % nodes as Id);
-            for _ in 1..degree / 2 {
-                swarm.connect(id, dice.below(nodes as u64) as Id);
-            }
+        for (id, peers) in (0..).zip(links) {
+            peers.iter().for_each(|peer| swarm.connect(id, *peer));
         }
         swarm
     }

@@ -17,8 +17,8 @@ use crate::{
 };
 
 /// The providers that a node dials at once, and that it stores for a key, as in production.
-const DIAL_FANOUT: usize = 4;
-const MAX_PROVIDERS: usize = 20;
+pub(crate) const DIAL_FANOUT: usize = 4;
+pub(crate) const MAX_PROVIDERS: usize = 20;
 
 impl World {
     /// Starts a lookup of an author's entry, which is a routine check if it has `heads`.
@@ -123,7 +123,9 @@ impl World {
             Kind::Hostile => Some(self.hostile_response(by, request_id.query, request)),
         };
         let empty = Response::default();
-        self.cost(by, why).bytes += tally::exchange(request, response.as_ref().unwrap_or(&empty));
+        let node_bytes = self.rules.node_bytes;
+        self.cost(by, why).bytes +=
+            tally::exchange(request, response.as_ref().unwrap_or(&empty), node_bytes);
         let delay = self.trips(by, id, self.rules.trips.ask);
         self.after(delay, by, NodeEvent::Response(request_id, response));
     }

@@ -10,18 +10,21 @@ use ourspace_protocol::{
 
 use crate::{
     cover,
-    figures::{Report, number, percent},
-    push::Spread,
-    real::{self, Measured, traffic::Traffic},
+    figures::{Report, Values, number, percent},
+    node::Id,
+    push::{Spread, random_links},
+    real::{
+        self, Measured,
+        traffic::{FEW_CONNECTIONS, Traffic},
+    },
     scenario::{self, FOLLOWS, Found, Lived, Lookups},
-    tally::{Tally, Why},
+    swarm::Followers,
+    tally::{LISTED_ON_LOOPBACK, Tally, Why},
     world::{Delay, Rules, Trips},
 };
 
 /// One-way link latency for the real nodes and the model that is compared with them.
 const LINK: Millis = 50;
-/// The connection limit of the real nodes whose traffic is compared with the model's.
-const FEW_CONNECTIONS: u32 = 30;
 /// One node in so many has many follows.
 const MANY_EVERY: u32 = 50;
 /// The most upkeep with few and with many follows, in megabytes a day.
@@ -103,10 +106,7 @@ impl Reports {
             }
         };
         if plan.real > 0 {
-            reports.traffic(
-                plan.real,
-                real::traffic::measure(plan.real, FEW_CONNECTIONS)?,
-            );
+            reports.traffic(plan.real, real::traffic::measure(plan.real)?);
         }
         // Calibrate the model with the real nodes' timings.
         let calibrated = Calibrated::by(measured.as_ref());
@@ -154,7 +154,7 @@ impl Reports {
         };
         let degree = real.degree.round() as usize;
         let model = scenario::honest(nodes, 60, degree, fixed).first;
-        let (spread, _) = scenario::news(nodes, degree, by.slowed(fixed.delay))?;
+        let (spread, _) = scenario::news(&random_links(nodes, degree), by.slowed(fixed.delay))?;
         let pairs = [
             (real.questions, model.questions.mean()),
             (real.first.at(0.5), model.first.at(0.5)),
@@ -204,6 +204,7 @@ impl Reports {
         let connections = FEW_CONNECTIONS as usize;
         let rules = Rules {
             connections,
+            node_bytes: LISTED_ON_LOOPBACK,
             delay: Delay::Fixed(1),
             ..Rules::real()
         };
@@ -232,17 +233,38 @@ impl Reports {
         let title = format!(
             "News in a swarm of {nodes} followers, tree built, links of 50 ms and of 10 to 90 ms one way"
         );
-        let columns = ["8 links each", "20 links", "64 links", "64 links, 10-90 ms"];
+        let columns = [
+            "providers alone",
+            "with referrals",
+            "with referrals, 10-90 ms",
+            "20 random links",
+        ];
         let mut report = Report::new(&title, &columns);
         let fixed = Delay::Fixed(LINK);
+        let [alone, referred] = [false, true].map(|refers| Followers::join(nodes, refers).links);
+        let median = |links: &[Vec<Id>]| {
+            number(
+                Values::from_iter(links.iter().map(|one| one.len() as f64)).at(0.5),
+                0,
+            )
+        };
+        report.line(
+            "links, median",
+            &[
+                median(&alone),
+                median(&referred),
+                median(&referred),
+                "20".to_owned(),
+            ],
+        );
         let mut all: Vec<(Spread, f64)> = Vec::new();
-        for (degree, delay) in [
-            (8, fixed),
-            (20, fixed),
-            (64, fixed),
-            (64, Delay::Between(10, 90)),
+        for (links, delay) in [
+            (&alone, fixed),
+            (&referred, fixed),
+            (&referred, Delay::Between(10, 90)),
+            (&random_links(nodes, 20), fixed),
         ] {
-            all.push(scenario::news(nodes, degree, by.slowed(delay))?);
+            all.push(scenario::news(links, by.slowed(delay))?);
         }
         let mut line = |what: &str, value: &dyn Fn(&(Spread, f64)) -> String| {
             report.line(what, &all.iter().map(value).collect::<Vec<_>>());
@@ -271,7 +293,7 @@ impl Reports {
         };
         let met = all.iter().skip(1).all(fast);
         let goal = self.goal("news at 99 % of a swarm in 1 s", met);
-        report.line("99 % within 1 s, from 20 links on", &[goal]);
+        report.line("99 % within 1 s, except with providers alone", &[goal]);
         self.all.push(report);
         Ok(())
     }

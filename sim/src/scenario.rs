@@ -268,15 +268,15 @@ pub fn hasty_authors(nodes: usize, authors: usize, pause: Millis, rules: Rules) 
     Lookups::of(&world.samples)
 }
 
-/// Broadcasts in a swarm of the given degree. Returns statistics for the last announcement, after
+/// Broadcasts in a swarm with these links. Returns statistics for the last announcement, after
 /// earlier ones have built the tree, and the bytes that a node sends per idle minute.
 ///
 /// # Errors
 /// If a record fails verification.
-pub fn news(nodes: usize, degree: usize, delay: Delay) -> Result<(Spread, f64)> {
+pub fn news(links: &[Vec<Id>], delay: Delay) -> Result<(Spread, f64)> {
     let accounts = Accounts::new(1);
     let account = accounts.authors[0].account;
-    let mut swarm = Swarm::new(nodes, degree, delay, account, 5);
+    let mut swarm = Swarm::new(links, delay, account, 5);
     swarm.run(30_000);
     let before = swarm.sent().bytes;
     swarm.run(60_000);
@@ -286,5 +286,5 @@ pub fn news(nodes: usize, degree: usize, delay: Delay) -> Result<(Spread, f64)> 
         let news = accounts.news(0, BEGIN + piece as u64 + 1)?;
         last = swarm.publish(&news, 20_000, idle / 3);
     }
-    Ok((last, idle as f64 / nodes as f64))
+    Ok((last, idle as f64 / links.len() as f64))
 }

@@ -15,7 +15,9 @@ pub const AROUND: u64 = 110;
 /// Size of a Kademlia request: key, type and the stream's protocol name.
 const REQUEST: u64 = 110 + AROUND;
 /// Size of one node in a message: its ID and four addresses.
-const LISTED: u64 = 100;
+pub const LISTED: u64 = 100;
+/// The same with one address.
+pub const LISTED_ON_LOOPBACK: u64 = 54;
 /// Size of a response that lists no nodes.
 const RESPONSE: u64 = 20 + 2 * AROUND;
 /// Bytes to set up a connection: TCP, Noise, yamux, identify and the greeting.
@@ -29,14 +31,20 @@ pub const SHARED: u64 = 2 * (31 + 27 + 19);
 
 /// The bytes of a request and its response.
 #[must_use]
-pub fn exchange(request: &Request, response: &Response) -> u64 {
+pub fn exchange(request: &Request, response: &Response, node_bytes: u64) -> u64 {
     let payload = match request {
         Request::PutEntry(_, entry) => entry.len() as u64,
-        Request::AddProvider(_) => LISTED,
+        Request::AddProvider(_) => node_bytes,
         _ => response.entry.as_ref().map_or(0, Vec::len) as u64,
     };
     let listed = response.referrals.len() + response.providers.len();
-    REQUEST + RESPONSE + payload + listed as u64 * LISTED
+    REQUEST + RESPONSE + payload + listed as u64 * node_bytes
+}
+
+/// The bytes of a request for referrals, which shares a packet with a connection's greeting, and of any response.
+#[must_use]
+pub fn referral(followers: usize) -> u64 {
+    22 + followers.min(1) as u64 * (22 + AROUND) + followers as u64 * 90
 }
 
 /// A measured lookup.

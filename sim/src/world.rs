@@ -12,7 +12,7 @@ use crate::{
     accounts::{Accounts, BEGIN},
     node::{self, Id, Kind, Node},
     queue::Queue,
-    tally::{Cost, Sample, Tally, Why},
+    tally::{Cost, LISTED, Sample, Tally, Why},
 };
 
 /// The default connection limit.
@@ -57,6 +57,8 @@ pub struct Rules {
     pub dht: Config,
     /// The connection limit.
     pub connections: usize,
+    /// The size of a node in a DHT message.
+    pub node_bytes: u64,
     /// Link latency.
     pub delay: Delay,
     /// Round trips per dial and request.
@@ -76,6 +78,7 @@ impl Rules {
                 searches_regions: true,
             },
             connections: CONNECTIONS,
+            node_bytes: LISTED,
             delay: Delay::Between(10, 90),
             trips: Trips::USUAL,
             old: false,

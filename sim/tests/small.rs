@@ -3,7 +3,9 @@
 use ourspace_protocol::machine::rng::Rng;
 use ourspace_sim::{
     cover::cover,
+    push::random_links,
     scenario::{self, Lookups},
+    swarm::Followers,
     tally::Why,
     world::{Delay, Rules},
 };
@@ -92,10 +94,30 @@ fn an_author_who_posts_twice_and_goes_offline_leaves_the_newer_record() {
 
 #[test]
 fn announcement_reaches_each_swarm_member_about_once() {
-    let (spread, _) = scenario::news(300, 20, Delay::Fixed(50)).unwrap();
+    let (spread, _) = scenario::news(&random_links(300, 20), Delay::Fixed(50)).unwrap();
     assert_eq!(spread.reached, 299);
     assert!(spread.after.at(0.99) <= 500.0);
     assert!(spread.sent.copies <= 299 * 105 / 100);
+}
+
+#[test]
+fn referrals_give_a_large_swarm_eight_links_for_the_same_dials_each() {
+    let linked = |all: &Followers| all.links.iter().filter(|links| links.len() >= 8).count();
+    assert!(linked(&Followers::join(2_000, false)) <= 20);
+    let [small, large] = [2_000, 20_000].map(|count| {
+        let all = Followers::join(count, true);
+        assert!(
+            is_share(0.99, linked(&all), count),
+            "{} of {count}",
+            linked(&all)
+        );
+        assert!(all.dials < 30 * count, "{} dials", all.dials);
+        all
+    });
+    assert!(large.dials < 20 * small.dials);
+    let (spread, _) = scenario::news(&small.links, Delay::Fixed(50)).unwrap();
+    assert_eq!(spread.reached, 1_999);
+    assert!(spread.after.at(0.99) <= 500.0);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
-    Goal, TABLE, line, median,
+    Goal, TABLE, line, loopback_bytes, median,
     program::{self, ALONE, Running, option},
 };
 use ourspace_testkit::{client::Client, peers::ToxBootstrap, process::bytes_written};
@@ -84,6 +84,8 @@ struct Cost {
     cpu: f64,
     seconds: f64,
     bytes: u64,
+    /// IP bytes, each counted once.
+    traffic: f64,
 }
 
 /// The first member owns it. The last few are invited, each after another has been removed.
@@ -177,24 +179,28 @@ impl Group {
         let start = Instant::now();
         let before = self.cpu()?;
         let bytes = written();
+        let traffic = loopback_bytes()?;
         change()?;
         sleep(AFTERMATH);
         Ok(Cost {
             cpu: self.cpu()? - before,
             seconds: start.elapsed().as_secs_f64(),
             bytes: written() - bytes,
+            traffic: loopback_bytes()? - traffic,
         })
     }
 
-    /// Prints the median cost for each member, less `idle` CPU seconds a second in all.
-    fn report_costs(&self, what: &str, idle: f64, costs: &[Cost]) {
+    /// Prints the median cost for each member, less the `idle` CPU seconds and traffic of all in a second.
+    fn report_costs(&self, what: &str, idle: [f64; 2], costs: &[Cost]) {
         let per_member = |total: &dyn Fn(&Cost) -> f64| {
             median(costs.iter().map(total).collect()) / (self.members.len() - REPLACED) as f64
         };
-        let cpu = per_member(&|one| one.cpu - idle * one.seconds);
+        let cpu = per_member(&|one| one.cpu - idle[0] * one.seconds);
+        let traffic = per_member(&|one| one.traffic - idle[1] * one.seconds);
         let bytes = per_member(&|one| one.bytes as f64);
         self.report(what, cpu * 1e3, "CPU ms per member", None);
         self.report("the same", bytes / 1e3, "kB written per member", None);
+        self.report("the same", traffic / 1e3, "kB of traffic per member", None);
     }
 
     fn changes(&self) -> Result<()> {
@@ -233,12 +239,22 @@ impl Group {
             joins.push(self.measure(|| self.join(std::slice::from_ref(new)))?);
             check_roster(first.len())?;
         }
-        let idle = median(pauses.iter().map(|one| one.cpu / one.seconds).collect());
-        self.report_costs("20 idle seconds", 0.0, &pauses);
+        let rate =
+            |of: fn(&Cost) -> f64| median(pauses.iter().map(|one| of(one) / one.seconds).collect());
+        let idle = [rate(|one| one.cpu), rate(|one| one.traffic)];
+        self.report_costs("20 idle seconds", [0.0; 2], &pauses);
         self.report_costs("a message", idle, &messages);
         self.report_costs("a removal", idle, &removals);
         self.report_costs("an invitation", idle, &invitations);
         self.report_costs("its join", idle, &joins);
+        let hello = json!({ "text": "Hello again" });
+        let first = self.measure(|| {
+            staying[1]
+                .client
+                .json(&format!("POST {}", self.messages()), &hello)
+                .map(drop)
+        })?;
+        self.report_costs("a member's first message", idle, &[first]);
         let burst = self.measure(|| {
             staying.iter().try_for_each(|one| {
                 one.client

@@ -141,6 +141,10 @@ impl Daemon for InProcess {
         self.feeds.notify(Input::Find(account, locations));
     }
 
+    fn sync_thread(&self, account: Account, post: ItemId, wait: Duration) {
+        self.wait(async { self.control.parts.threads.sync((account, post), wait).await });
+    }
+
     fn dial(&self, nodes: Vec<Address>) {
         let node = self.control.parts.node.clone();
         let home = Arc::clone(&self.control.parts.home);

@@ -45,6 +45,7 @@ pub(crate) struct Parts {
     pub(crate) node: Node,
     /// The input channel of the sync loop.
     pub(crate) inputs: mpsc::Sender<Input>,
+    pub(crate) threads: Arc<ourspace_node::sync::notices::ThreadSync>,
     pub(crate) adapters: Adapters,
     /// What finds other nodes.
     pub(crate) uplink: Uplink,
@@ -112,6 +113,7 @@ pub(crate) fn assemble(
     )?;
     let Delivery {
         inputs,
+        threads,
         transfers,
         events,
         ..
@@ -129,6 +131,7 @@ pub(crate) fn assemble(
         home: Arc::clone(home),
         node,
         inputs,
+        threads,
         adapters,
         uplink,
         transfers,

@@ -51,6 +51,7 @@ mod site;
 mod site_half;
 mod site_newer;
 mod site_wrong;
+mod threads;
 mod webfeed_episodes;
 mod webfeed_replies;
 mod webfeeds;

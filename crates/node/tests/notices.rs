@@ -18,17 +18,15 @@ use ourspace_node::{
     sync::{
         follows::{AccountOptions, follow},
         network::EventBus,
-        notices::{Letter, NoticeService, notifications, thread},
+        notices::{Letter, NoticeService, ThreadSync, notifications, thread},
     },
 };
 use ourspace_protocol::{
     account::Account,
-    delta::Delta,
     feed::{
-        model::{About, Item, ItemId, Kind, Target},
+        model::{Item, ItemId, Kind, Target},
         set::Changes,
     },
-    hash::sha256,
     heads::Heads,
     limits,
     machine::rows,
@@ -37,7 +35,7 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, verify},
 };
 use ourspace_store::{Cursor, NetworkStore};
-use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
+use ourspace_testkit::signing::{NOW, TestKey, response, sign_changes};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -46,10 +44,14 @@ const SPAM: u64 = 10_000;
 
 /// The simulated network: its nodes, and the providers of each mailbox.
 #[derive(Default)]
-struct Wires {
+pub(crate) struct Wires {
     rooms: BTreeMap<String, mpsc::Sender<Letter>>,
-    members: BTreeMap<Account, Vec<String>>,
-    faults: Vec<(String, &'static str)>,
+    threads: BTreeMap<String, Arc<ThreadSync>>,
+    pub(crate) members: BTreeMap<Account, Vec<String>>,
+    pub(crate) faults: Vec<(String, &'static str)>,
+    pub(crate) thread_bytes: usize,
+    /// How far the clock has been moved.
+    pub(crate) ahead: u64,
     notices: usize,
 }
 
@@ -101,6 +103,15 @@ impl Mailer for Carrier {
         })
     }
 
+    fn request_thread(&self, peer: String, request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
+        let server = self.wires.lock().unwrap().threads.get(&peer).cloned();
+        Box::pin(async {
+            let response = server?.respond(request).await;
+            self.wires.lock().unwrap().thread_bytes += response.len();
+            Some(response)
+        })
+    }
+
     fn fault(&self, peer: String, what: &'static str) -> BoxFuture<'_, ()> {
         self.wires.lock().unwrap().faults.push((peer, what));
         Box::pin(std::future::ready(()))
@@ -108,9 +119,10 @@ impl Mailer for Carrier {
 }
 
 /// A data directory with a running notice service.
-struct TestNode {
-    home: Arc<Home>,
-    inputs: mpsc::Sender<Letter>,
+pub(crate) struct TestNode {
+    pub(crate) home: Arc<Home>,
+    pub(crate) inputs: mpsc::Sender<Letter>,
+    pub(crate) threads: Arc<ThreadSync>,
     stop: CancellationToken,
     _folder: tempfile::TempDir,
 }
@@ -122,7 +134,7 @@ impl Drop for TestNode {
 }
 
 /// Starts a notice service that also stores the mailbox of `of`.
-fn start_node(
+pub(crate) fn start_node(
     setup: Setup,
     name: &str,
     wires: &Arc<Mutex<Wires>>,
@@ -138,14 +150,17 @@ fn start_node(
         name: name.to_owned(),
         wires: Arc::clone(wires),
     });
+    let clock = Arc::clone(wires);
     let (notice_service, inputs) = NoticeService::new(
         Arc::clone(&home),
         Arc::new(NetworkStore::open(home.path()).unwrap()),
         carrier,
-        Arc::new(|| NOW + 1_000),
+        Arc::new(move || NOW + 1_000 + clock.lock().unwrap().ahead),
         EventBus::new(),
     );
+    let threads = notice_service.threads();
     let mut all = wires.lock().unwrap();
+    all.threads.insert(name.to_owned(), Arc::clone(&threads));
     all.rooms.insert(name.to_owned(), inputs.clone());
     for account in [Some(account), of].into_iter().flatten() {
         all.members
@@ -160,6 +175,7 @@ fn start_node(
     TestNode {
         home,
         inputs,
+        threads,
         stop,
         _folder: folder,
     }
@@ -172,32 +188,23 @@ fn reply(by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
 
 /// Like `reply`, with a given key and epoch.
 fn reply_in(key: &TestKey, epoch: u64, by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
-    let mut item = Item::new(ItemId::of_import(by), NOW - 70_000, format!("by {by}"));
-    item.kind = Kind::Reply;
-    item.about = Some(About {
-        target: Target::Item(to.0, to.1),
-        thread: None,
-        value: None,
-    });
-    let changes = Changes {
-        items: vec![item],
-        ..Changes::default()
-    };
-    let delta = Delta {
-        base: None,
-        changes,
-    };
-    let delta = delta.to_bytes().unwrap();
-    let mut record = record(key);
-    (record.delta, record.epoch) = (sha256(&delta), epoch);
-    (sign_record(record, None, key).to_bytes(), delta)
+    sign_changes(
+        key,
+        epoch,
+        response(by, Kind::Reply, to, NOW - 70_000),
+        NOW - 60_000,
+    )
 }
 
-fn input(by: &str, to: (Account, ItemId), origin: u64) -> Letter {
+pub(crate) fn input(by: &str, to: (Account, ItemId), origin: u64) -> Letter {
     envelope(reply(by, to), to.0, origin)
 }
 
-fn envelope((record, delta): (Vec<u8>, Vec<u8>), target: Account, origin: u64) -> Letter {
+pub(crate) fn envelope(
+    (record, delta): (Vec<u8>, Vec<u8>),
+    target: Account,
+    origin: u64,
+) -> Letter {
     Letter::Mail {
         from: "a stranger".to_owned(),
         origin,
@@ -209,7 +216,7 @@ fn envelope((record, delta): (Vec<u8>, Vec<u8>), target: Account, origin: u64) -
     }
 }
 
-fn post(home: &Home, text: &str, relation: Relation) -> ItemId {
+pub(crate) fn post(home: &Home, text: &str, relation: Relation) -> ItemId {
     let draft = Draft {
         text: text.to_owned(),
         relation,
@@ -218,7 +225,7 @@ fn post(home: &Home, text: &str, relation: Relation) -> ItemId {
     compose::post(home, NOW, draft, None).unwrap().id
 }
 
-async fn until(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let begin = Instant::now();
     while !holds() {
         assert!(begin.elapsed() < Duration::from_secs(120), "{what}");
@@ -226,7 +233,7 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-fn waiting(room: &TestNode, of: Account) -> usize {
+pub(crate) fn waiting(room: &TestNode, of: Account) -> usize {
     room.home.store().read().unwrap().mailbox(of).unwrap().len()
 }
 

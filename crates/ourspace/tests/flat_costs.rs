@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, ops::Range, time::Duration};
 use ourspace_node::{
     api::{Authors, IdRange},
     publishing::publish::publish,
+    reading::item_ref,
     sync::follows,
 };
 use ourspace_protocol::{
@@ -185,6 +186,44 @@ fn numbers_the_newest_posts_first(user: &Node) {
     while node.number_older_posts().unwrap() {}
     let all = numbered();
     assert_eq!((all.len(), &all[..100]), (2_012, &first[..100]));
+}
+
+#[test]
+fn finding_a_post_by_its_id_and_searching_after_a_follow_take_no_more_sql_steps() {
+    let user = Node::in_process(Shell::new());
+    let node = user.daemon().node();
+    let store = node.home().store();
+    let [usual, large] = [0..200, 200..2_000].map(|numbers| {
+        grow(&user, numbers.clone());
+        let names = || {
+            node.snapshot()
+                .unwrap()
+                .known_names_where(|_| true)
+                .unwrap()
+                .len()
+        };
+        let samples = (0..3).map(|round| {
+            let before = names();
+            follows::follow(
+                node.home(),
+                node.now(),
+                account(numbers.end + 5_000 + round),
+                Default::default(),
+            )
+            .unwrap();
+            until("the follow is joined", || {
+                std::thread::sleep(Duration::from_millis(500));
+                store.take_steps().unwrap().is_empty()
+            });
+            assert_eq!(names(), before + 1);
+            let id = item(Kind::Reply, numbers.start).id;
+            let found = item_ref::item(node.home(), &id.to_string()[..8]).unwrap();
+            assert_eq!(found, (account(numbers.start), id));
+            store.take_steps().unwrap().values().sum::<u64>()
+        });
+        samples.min().unwrap()
+    });
+    assert!(large < usual * 3 / 2, "{usual} and {large} steps");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A real node follows an account that floods it with signed announcements.
+//! Real nodes under floods of signed announcements and replies.
 
 use std::{sync::Arc, time::UNIX_EPOCH};
 
@@ -8,15 +8,16 @@ use ourspace_p2p::{Config, Task};
 use ourspace_protocol::{
     announcement::Announcement,
     delta::Delta,
-    feed::set::Changes,
+    feed::{model::Kind, set::Changes},
     hash::sha256,
     heads::Heads,
+    message::Mail,
     record::Record,
-    seams::Push as _,
+    seams::{Mailer as _, Push as _},
     time::Millis,
     verify::{Context, KnownGrants, verify},
 };
-use ourspace_testkit::signing::{TestKey, record, sign_record};
+use ourspace_testkit::signing::{TestKey, record, response, sign_changes, sign_record};
 use tokio_util::sync::CancellationToken;
 
 fn now() -> Millis {
@@ -81,4 +82,50 @@ fn delta_flood_is_throttled_without_data_loss() {
     });
     assert!(counted("news_held") > counted("deltas_not_applied"));
     assert_eq!(counted("peers_silenced"), None);
+}
+
+#[test]
+fn a_late_reader_gets_more_replies_than_a_mailbox_has_places() {
+    const REPLIES: usize = 500;
+    let author = Node::new();
+    let id = author.post(&["What do you think?"]);
+    let post = (author.account.parse().unwrap(), id.parse().unwrap());
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let config = Config {
+        listen: vec![
+            "/ip4/127.0.0.1/tcp/0".to_owned(),
+            "/ip4/127.0.0.1/udp/0/quic-v1".to_owned(),
+        ],
+        peers: vec![author.listen.clone()],
+        ..Config::alone([7; 32], Arc::new(now))
+    };
+    let (crowd, _events, task) = runtime.block_on(async { Task::new(&config) }).unwrap();
+    let stop = CancellationToken::new();
+    runtime.spawn(task.run(stop.clone()));
+    until("the connection", || {
+        !runtime.block_on(crowd.members(post.0)).is_empty()
+    });
+    let peer = runtime.block_on(crowd.members(post.0)).remove(0).peer;
+    for name in (0..REPLIES).map(|number| format!("stranger {number}")) {
+        let changes = response(&name, Kind::Reply, post, now());
+        let (record, delta) = sign_changes(&TestKey::named(&name), 0, changes, now());
+        let target = post.0;
+        runtime.block_on(crowd.send(
+            peer.clone(),
+            Mail::Notice {
+                target,
+                record,
+                delta,
+            },
+        ));
+    }
+    let target = format!("ourspace:{}/{id}", author.account);
+    until("all replies", || author.answers(&target).len() == REPLIES);
+    stop.cancel();
+    let reader = Node::new();
+    reader.follow(&author.account, &author);
+    reader.wait_for_feed(&author);
+    until("the whole thread", || {
+        reader.answers(&target).len() == REPLIES
+    });
 }

@@ -214,6 +214,21 @@ pub(crate) fn over_tcp(address: &Multiaddr) -> Multiaddr {
     parts.collect()
 }
 
+/// Leaves out each direct QUIC address whose IP address also has a TCP one.
+pub(crate) fn prefer_tcp(mut addresses: Vec<Multiaddr>) -> Vec<Multiaddr> {
+    let tcp = Vec::from_iter(addresses.iter().filter(|one| is_tcp(one)).filter_map(ip));
+    addresses.retain(|one| {
+        !is_quic(one) || is_relayed(one) || ip(one).is_none_or(|ip| !tcp.contains(&ip))
+    });
+    addresses
+}
+
+/// Whether it uses plain TCP, without a relay.
+pub(crate) fn is_tcp(address: &Multiaddr) -> bool {
+    let mut parts = address.iter().skip(1);
+    matches!(parts.next(), Some(Protocol::Tcp(_))) && !is_websocket(address) && !is_relayed(address)
+}
+
 /// The name that an address starts with.
 pub(crate) fn host_name(address: &Multiaddr) -> Option<String> {
     match address.iter().next()? {

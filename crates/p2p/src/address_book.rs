@@ -63,7 +63,7 @@ impl AddressBook {
         self.entries.truncate(PEERS);
     }
 
-    fn get(&self, peer: PeerId) -> Vec<Multiaddr> {
+    pub(crate) fn get(&self, peer: PeerId) -> Vec<Multiaddr> {
         let entry = self.entries.iter().find(|(known, _)| *known == peer);
         entry.map_or_else(Vec::new, |(_, addresses)| addresses.clone())
     }

@@ -12,7 +12,7 @@ use libp2p::{
     swarm::{NetworkBehaviour, behaviour::toggle::Toggle},
 };
 use ourspace_platform::IN_BROWSER;
-use ourspace_protocol::{hash::sha256, host, machine::rng::Rng, succession};
+use ourspace_protocol::{hash::sha256, host, machine::rng::Rng, succession, thread_sync};
 
 use crate::{
     NodeError,
@@ -75,6 +75,7 @@ pub(crate) struct Behaviour {
     pub(crate) contacts: dht::contacts::Behaviour,
     pub(crate) successions: bytes_protocol::Behaviour,
     pub(crate) hosts: bytes_protocol::Behaviour,
+    pub(crate) threads: bytes_protocol::Behaviour,
     pub(crate) peer_exchange: bytes_protocol::Behaviour,
     pub(crate) rows: dht::Behaviour,
     pub(crate) ipfs: Toggle<dht::ipfs::Behaviour>,
@@ -145,6 +146,7 @@ impl Behaviour {
                 succession::MAX_LIST_BYTES,
             ),
             hosts: bytes_protocol::behaviour("/ourspace/host/1", host::LARGE_MESSAGE_BYTES),
+            threads: bytes_protocol::behaviour("/ourspace/thread/1", thread_sync::MAX_BYTES),
             peer_exchange: bytes_protocol::behaviour("/ourspace/peers/1", peer_list::MAX_BYTES),
             contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
             rows: dht::Behaviour::new(own, config, tor_only, secret_rng(config)),
@@ -226,7 +228,7 @@ fn bitswap_limits(config: &Config) -> bitswap::Limits {
 }
 
 /// For choices that other nodes must not predict.
-fn secret_rng(config: &Config) -> Rng {
+pub(crate) fn secret_rng(config: &Config) -> Rng {
     let hash = sha256(&[&config.seed[..], &(config.clock)().to_le_bytes()].concat());
     Rng::new(u64::from_le_bytes(std::array::from_fn(|at| hash[at])))
 }

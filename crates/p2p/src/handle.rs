@@ -13,8 +13,7 @@ use ourspace_protocol::{
     onion::Onion,
     record::SignedRecord,
     seams::{
-        BoxFuture, Candidate, ContactLookup, Mailer, Member, Presence, Push, Session, Stream,
-        Transport,
+        BoxFuture, Candidate, ContactLookup, Member, Presence, Push, Session, Stream, Transport,
     },
     time::Millis,
     verify::Verified,
@@ -134,6 +133,9 @@ pub(crate) enum TorCommand {
 #[derive(Debug)]
 pub(crate) enum Post {
     Members(Account, oneshot::Sender<Vec<Member>>),
+    Holders(Account, Vec<String>, oneshot::Sender<Vec<Member>>),
+    RequestThread(PeerId, Vec<u8>, oneshot::Sender<Vec<u8>>),
+    ServeThreads(mpsc::Sender<HostRequest>),
     SeekMembers(Account),
     SeekSenders(Account),
     Word(Account, bool),
@@ -186,7 +188,7 @@ pub struct Node {
     commands: mpsc::Sender<Command>,
     bitswap: bitswap::Handle,
     changes: watch::Receiver<()>,
-    own: Arc<str>,
+    pub(crate) own: Arc<str>,
 }
 
 impl Node {
@@ -233,7 +235,7 @@ impl Node {
     }
 
     /// Sends a command, dropping it if the node has stopped.
-    fn quietly(&self, command: Command) -> BoxFuture<'_, ()> {
+    pub(crate) fn quietly(&self, command: Command) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if self.ask(command).await.is_err() {
                 tracing::debug!("the node has stopped");
@@ -422,41 +424,6 @@ impl Push for Node {
 
     fn count(&self, what: &'static str) -> BoxFuture<'_, ()> {
         self.quietly(Command::Count(what))
-    }
-}
-
-impl Mailer for Node {
-    fn own(&self) -> String {
-        self.own.to_string()
-    }
-
-    fn members(&self, account: Account) -> BoxFuture<'_, Vec<Member>> {
-        Box::pin(async move {
-            let (tell, told) = oneshot::channel();
-            self.quietly(Command::Post(Post::Members(account, tell)))
-                .await;
-            told.await.unwrap_or_default()
-        })
-    }
-
-    fn seek_members(&self, account: Account) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Post(Post::SeekMembers(account)))
-    }
-
-    fn seek_senders(&self, account: Account) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Post(Post::SeekSenders(account)))
-    }
-
-    fn leave_word(&self, account: Account, on: bool) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Post(Post::Word(account, on)))
-    }
-
-    fn send(&self, peer: String, mail: Mail) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Post(Post::Send(peer, mail)))
-    }
-
-    fn fault(&self, peer: String, what: &'static str) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Post(Post::Fault(peer, what)))
     }
 }
 

@@ -41,6 +41,7 @@ mod internet;
 mod ip_rate_limit;
 mod latency;
 mod lingering;
+mod mail_handle;
 mod metering;
 #[cfg(target_os = "wasi")]
 mod no_sockets;

@@ -14,5 +14,6 @@ mod full;
 mod hosts;
 mod net;
 mod peers_bitswap;
+mod swarms;
 mod sybils;
 mod tor_only;

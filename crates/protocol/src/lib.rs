@@ -43,6 +43,8 @@ pub mod record;
 pub mod seams;
 pub mod signature;
 pub mod succession;
+#[doc(hidden)]
+pub mod thread_sync;
 pub mod time;
 pub mod tox;
 pub mod verify;

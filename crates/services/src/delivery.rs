@@ -9,7 +9,7 @@ use ourspace_node::{
     home::changes::Watcher,
     sync::{
         network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
-        notices::{Letter, NoticeService},
+        notices::{Letter, NoticeService, ThreadSync},
     },
 };
 use ourspace_p2p::{Event, Task};
@@ -39,6 +39,7 @@ pub struct Delivery {
     /// The input channels of the sync loop and the notice service.
     pub inputs: mpsc::Sender<Input>,
     pub notices: mpsc::Sender<Letter>,
+    pub threads: Arc<ThreadSync>,
     pub transfers: Arc<Transfers>,
     pub events: EventBus,
 }
@@ -78,6 +79,7 @@ impl Loops {
                 node: node.clone(),
                 inputs,
                 notices,
+                threads: notice_service.threads(),
                 transfers,
                 events,
             },
@@ -150,7 +152,14 @@ async fn route_events(
             tokio::time::sleep(CHANGE_INTERVAL).await;
         }
     };
-    stop.run_until_cancelled(async { tokio::join!(messages, changes) })
+    let threads = async {
+        let mut requests = delivery.node.serve_threads().await;
+        while let Some((_, request, respond)) = requests.recv().await {
+            // The peer may have given up.
+            drop(respond.send(delivery.threads.respond(request).await));
+        }
+    };
+    stop.run_until_cancelled(async { tokio::join!(messages, changes, threads) })
         .await;
     Ok(())
 }

@@ -94,7 +94,7 @@ impl Salvage {
         // The search index and the counts are rebuilt.
         let sql = "SELECT name FROM sqlite_schema WHERE type = 'table'
                    AND name NOT GLOB 'search*' AND name NOT GLOB 'sqlite_*' AND name NOT IN
-                     ('followed', 'item_count', 'discussed', 'follow_change', 'name_revision')";
+                     ('followed', 'item_count', 'discussed', 'follow_change', 'name_change')";
         let tables = texts(&new, sql)?;
         let mut old = self.open_copy(&copy, &path)?;
         if tables

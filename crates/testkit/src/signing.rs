@@ -6,9 +6,15 @@
 use ourspace_protocol::{
     account::Account,
     dag::cid::{Cid, Codec},
+    delta::Delta,
     eip712::TypedData,
+    feed::{
+        model::{About, Item, ItemId, Kind, Target},
+        set::Changes,
+    },
     grant::{self, Grant, SignedGrant},
     hash::{keccak256, sha256},
+    machine::mailbox::Key,
     record::{Record, SignedRecord},
     seams::{Signer, SignerError},
     signature::{Scheme, Signature},
@@ -167,4 +173,47 @@ pub fn sign_succession(
         scheme,
         signature,
     }
+}
+
+/// A reply or reaction to a post. Its ID comes from `name`, as does the text of a reply.
+#[must_use]
+pub fn response(name: &str, kind: Kind, post: Key, date: Millis) -> Changes {
+    let text = (kind == Kind::Reply).then(|| format!("by {name}"));
+    let mut item = Item::new(ItemId::of_import(name), date, text.unwrap_or_default());
+    item.kind = kind;
+    item.about = Some(About {
+        target: Target::Item(post.0, post.1),
+        thread: None,
+        value: None,
+    });
+    Changes {
+        items: vec![item],
+        ..Changes::default()
+    }
+}
+
+/// The record and delta of a notice.
+///
+/// # Panics
+/// If the changes do not fit in a delta.
+#[must_use]
+pub fn sign_changes(
+    key: &TestKey,
+    epoch: u64,
+    changes: Changes,
+    timestamp: Millis,
+) -> (Vec<u8>, Vec<u8>) {
+    let delta = Delta {
+        base: None,
+        changes,
+    }
+    .to_bytes()
+    .expect("the changes are small");
+    let record = Record {
+        delta: sha256(&delta),
+        epoch,
+        timestamp,
+        ..record(key)
+    };
+    (sign_record(record, None, key).to_bytes(), delta)
 }

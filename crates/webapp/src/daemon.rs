@@ -22,6 +22,7 @@ use ourspace_node::{
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
+    feed::model::ItemId,
     host::Blob,
     seams::{BoxFuture, Mailer as _},
     time::Millis,
@@ -176,6 +177,11 @@ impl Daemon for BrowserDaemon {
 
     fn find(&self, account: Account, locations: Vec<String>) {
         self.feeds.notify(Input::Find(account, locations));
+    }
+
+    /// Nothing may block in a browser, so the page shows the replies when they have come.
+    fn sync_thread(&self, account: Account, post: ItemId, wait: Duration) {
+        drop(self.delivery.threads.sync((account, post), wait));
     }
 
     fn stream<'a>(

@@ -123,6 +123,7 @@ test("a phone that cannot hand over its files takes no more than 200 MB of a com
     await bea.app.locator("[data-files] [name=alt]").fill("Noise");
     await bea.app.locator("#composer .send > .button").click();
     if (number < 10) await bea.app.locator(".post", { hasText: `Song ${number}.` }).waitFor();
+    if (number < 10) await bea.app.locator("[data-files] [name=alt]").waitFor({ state: "detached" });
   }
   await bea.sees("no space left for this community");
 });

@@ -1,12 +1,14 @@
 //! What lookups cost real nodes over TCP. Their connections are capped, so that they do not all know each other.
 
-use std::{fs, time::Duration};
+use std::{env, fs, path::Path, time::Duration};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 use ourspace_testkit::lab::{Lab, Nat, Weather};
 
 use super::{LOOKUPS, Measured, Net, look_up_all, net::Transport, put_all, total};
 
+/// The connection limit of the nodes.
+pub const FEW_CONNECTIONS: u32 = 30;
 /// Long enough for the connections of a lookup to be pruned.
 const WINDOW: Duration = Duration::from_secs(45);
 
@@ -25,14 +27,38 @@ pub struct Traffic {
 ///
 /// # Errors
 /// If there is no namespace, or a node fails to start or stops early.
-pub fn measure(nodes: usize, connections: u32) -> Result<Traffic> {
+pub fn measure(nodes: usize) -> Result<Traffic> {
     let mut lab = Lab::new(Weather::FINE)?;
-    let run = || tokio::runtime::Runtime::new()?.block_on(lookups(nodes, connections));
+    let run = || tokio::runtime::Runtime::new()?.block_on(lookups(nodes));
     lab.host(Nat::Open)?.within(run)?
 }
 
-async fn lookups(nodes: usize, connections: u32) -> Result<Traffic> {
-    let net = Net::start(nodes, Transport::Tcp(connections)).await?;
+/// The same for `kubo` or `libtorrent`.
+///
+/// # Errors
+/// If the peers are not installed, or a lookup fails.
+pub fn of_peer(name: &str, nodes: usize) -> Result<Traffic> {
+    let peers = env::var_os("OURSPACE_PEERS").context("run this with `cargo xtask bench`")?;
+    let mut lab = Lab::new(Weather::FINE)?;
+    let host = lab.host(Nat::Open)?;
+    let mut python = host.command(Path::new(&peers).join("venv/bin/python"));
+    python.args(["-c", include_str!("../../peers/lookups.py"), name]);
+    let output = python
+        .args([nodes.to_string(), FEW_CONNECTIONS.to_string()])
+        .output()?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    match Vec::from_iter(text.split_whitespace().flat_map(str::parse))[..] {
+        [requests, dials, bytes] => Ok(Traffic {
+            requests,
+            dials,
+            bytes,
+        }),
+        _ => bail!("{name}: {}", String::from_utf8_lossy(&output.stderr)),
+    }
+}
+
+async fn lookups(nodes: usize) -> Result<Traffic> {
+    let net = Net::start(nodes, Transport::Tcp(FEW_CONNECTIONS)).await?;
     // The last of the early density probes is after two and a half minutes.
     tokio::time::sleep(Duration::from_secs(160)).await;
     put_all(&net).await?;

@@ -102,6 +102,12 @@ pub enum Request {
     Retry { account: Account },
     /// Put the newest record of an account into the DHT, and announce it.
     Publish,
+    /// Fetch the replies to a post, and respond after that or after so many milliseconds.
+    SyncThread {
+        account: Account,
+        post: ItemId,
+        wait_ms: u64,
+    },
     /// Look up an account's newest records and fetch the missing parts of its feed.
     Find {
         account: Account,

@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    time::Duration,
 };
 
 use futures::future::BoxFuture;
@@ -156,6 +157,16 @@ impl Daemon for Remote {
         self.queue()
             .requests
             .push(Request::Find { account, locations });
+    }
+
+    fn sync_thread(&self, account: Account, post: ItemId, wait: Duration) {
+        let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
+        // Without a node, the thread is shown as it is stored.
+        drop(self.try_ask::<Value>(&Request::SyncThread {
+            account,
+            post,
+            wait_ms,
+        }));
     }
 
     fn dial(&self, peers: Vec<Address>) {

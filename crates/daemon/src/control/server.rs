@@ -176,6 +176,17 @@ impl Control {
                 self.parts.uplink.search(account, true);
                 self.input(Input::Find(account, locations)).await
             }
+            Request::SyncThread {
+                account,
+                post,
+                wait_ms,
+            } => {
+                self.parts
+                    .threads
+                    .sync((account, post), std::time::Duration::from_millis(wait_ms))
+                    .await;
+                Ok(())
+            }
             Request::Retry { account } => {
                 self.parts.uplink.search(account, false);
                 Ok(())

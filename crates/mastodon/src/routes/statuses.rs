@@ -80,7 +80,7 @@ fn context(call: &Call) -> Result {
     }
     let (account, item) = call.post(&call.id)?;
     call.node
-        .fetch_foreign(account, Some(item.id), Duration::from_secs(1));
+        .fetch_replies(account, item.id, Duration::from_secs(1));
     call.show(|view| {
         let mut ancestors = Vec::new();
         let mut next = parent(&item);

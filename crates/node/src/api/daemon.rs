@@ -1,6 +1,6 @@
 //! The running daemon, as the API sees it.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use ourspace_protocol::{
     account::Account,
@@ -67,6 +67,10 @@ pub trait Daemon: Send + Sync + 'static {
 
     /// Looks up an account's newest records, also at these web hosts, and syncs its feed.
     fn find(&self, _account: Account, _locations: Vec<String>) {}
+
+    /// Fetches the replies to a post that its author's mailbox may lack. This method blocks for at most `wait`, and the fetch goes on.
+    #[doc(hidden)]
+    fn sync_thread(&self, _account: Account, _post: ItemId, _wait: Duration) {}
 
     /// Dials those addresses of an invite link that are safe to dial.
     fn dial(&self, _peers: Vec<Address>) {}

@@ -11,6 +11,19 @@ use crate::{
 };
 
 impl Node {
+    /// Fetches what is missing of a post's thread, here and on other networks. After `wait` it returns, and the fetch goes on.
+    #[doc(hidden)]
+    pub fn fetch_replies(self: &Arc<Self>, account: Account, post: ItemId, wait: Duration) {
+        if Network::of(account).is_none()
+            && let Ok((author, root)) = self
+                .snapshot()
+                .and_then(|now| now.thread_root(account, post))
+        {
+            self.daemon().sync_thread(author, root, wait);
+        }
+        self.fetch_foreign(account, Some(post), wait);
+    }
+
     /// Fetches the thread of a post that is on another network, or without a post the profile of a
     /// person there. After `wait` it returns, and the fetch goes on.
     pub fn fetch_foreign(self: &Arc<Self>, account: Account, post: Option<ItemId>, wait: Duration) {

@@ -33,7 +33,7 @@ use crate::{
 };
 
 /// The most responses to one post that are examined.
-const MAX_RESPONSES: usize = 5_000;
+const MAX_RESPONSES: usize = 25_000;
 /// The most accounts in each list of [`Reactors`].
 const MAX_LISTED: usize = 500;
 

@@ -21,7 +21,7 @@ use super::{
     model::{Asset, DAY, Status},
 };
 use crate::{
-    home::Home, payments::chains::Chain, publishing::mailbox::ItemReader, sync::services::Online,
+    home::Home, payments::chains::Chain, publishing::mailbox::notice_item, sync::services::Online,
 };
 
 const TIPS: &str = "tip/";
@@ -135,13 +135,12 @@ pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
     loop {
         let reader = home.store().read()?;
         let notices = reader.notices_since(own, reader.setting(COLLECTED)?.unwrap_or(0), BATCH)?;
-        let mut item_reader = ItemReader::new(&reader);
         let mut found = Vec::new();
         for notice in notices
             .iter()
             .filter(|one| matches!(one.reason, Some((Reason::Like, _))))
         {
-            if let Some(item) = item_reader.item(notice)?.flatten() {
+            if let Some(item) = notice_item(&reader, notice)?.flatten() {
                 found.extend(Received::claimed(own, notice.key.0, &item, notice.came));
             }
         }

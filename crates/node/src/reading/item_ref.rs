@@ -100,11 +100,7 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
         }
         None => return mine,
     };
-    let mut found = Vec::new();
-    for follow in reader.follows_and_web_feeds()? {
-        let ids = reader.ids(follow.account, (first, last), MAX_CANDIDATES)?;
-        found.extend(ids.into_iter().map(|id| (follow.account, id)));
-    }
+    let mut found = reader.followed_ids(first..=last, MAX_CANDIDATES)?;
     let of_feeds = !found.is_empty();
     for noticed in outside_feeds(&reader, (first, last))? {
         if !found.contains(&noticed) {

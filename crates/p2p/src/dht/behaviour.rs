@@ -33,12 +33,15 @@ use super::{
     wire::{Message, Node, bare, parse_nodes},
 };
 use crate::{
+    address::{is_tcp, prefer_tcp},
     config::{Clock, Config},
     ip_rate_limit::Meters,
 };
 
 /// The number of positions whose keys are kept, because finding one takes milliseconds.
 const CACHED_KEYS: usize = 32;
+/// With a larger routing table, the network can spare a node that only QUIC reaches.
+const LARGE_TABLE: usize = 20;
 
 #[derive(Debug)]
 pub(crate) enum Event {
@@ -73,6 +76,8 @@ pub(crate) struct Behaviour {
     /// The requests that wait for a dial, and those dials.
     waiting: HashMap<PeerId, Vec<(RequestId, Message)>>,
     dials: HashSet<ConnectionId>,
+    /// The queries that somebody waits for. Their dials try all addresses at once.
+    pub(crate) urgent: HashSet<QueryId>,
     keys: VecDeque<(Position, Key)>,
     events: VecDeque<ToSwarm<Event, Order>>,
 }
@@ -100,6 +105,7 @@ impl Behaviour {
             connections: HashMap::new(),
             waiting: HashMap::new(),
             dials: HashSet::new(),
+            urgent: HashSet::new(),
             keys: VecDeque::new(),
             events: VecDeque::new(),
         }
@@ -135,6 +141,23 @@ impl Behaviour {
     pub(crate) fn is_for_dht(&self, peer: &PeerId) -> bool {
         let connections = self.connections.get(peer);
         connections.is_some_and(|all| all.iter().all(|one| one.is_for_dht))
+    }
+
+    /// A dial that nobody waits for, to a peer's known addresses and `others`. In a large network it avoids QUIC,
+    /// which saves a round trip but takes five times the bytes.
+    pub(crate) fn background_dial(&self, peer: PeerId, others: Vec<Multiaddr>) -> DialOpts {
+        let all = [self.directory.addresses(&peer), others.clone()].concat();
+        let count = all.len();
+        let chosen = prefer_tcp(all);
+        let is_large = self.client.table().nodes().nth(LARGE_TABLE).is_some();
+        let dial = DialOpts::peer_id(peer);
+        match chosen.len() < count && is_large && self.listening.iter().any(is_tcp) {
+            true => dial.addresses(chosen).build(),
+            false => dial
+                .addresses(others)
+                .extend_addresses_through_behaviour()
+                .build(),
+        }
     }
 
     /// The providers of a key whose records this node has.
@@ -255,7 +278,10 @@ impl Behaviour {
         let waiting = self.waiting.entry(peer).or_default();
         waiting.push((id, message));
         if waiting.len() == 1 {
-            let opts = DialOpts::peer_id(peer).build();
+            let opts = match self.urgent.contains(&id.query) {
+                true => DialOpts::peer_id(peer).build(),
+                false => self.background_dial(peer, Vec::new()),
+            };
             self.dials.insert(opts.connection_id());
             self.events.push_back(ToSwarm::Dial { opts });
         }

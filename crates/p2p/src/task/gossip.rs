@@ -23,7 +23,11 @@ use ourspace_protocol::{
         push::{Effect, Input, Push},
         rng::Rng,
     },
-    message::{Mail, Message, MessageError, Short, Topic, returned},
+    message::{
+        Mail, Message, MessageError, Short, Topic,
+        referral::{self, Referral},
+        returned,
+    },
     record::SignedRecord,
     seams::Candidate,
     time::Millis,
@@ -49,6 +53,8 @@ pub(super) enum Action {
     Mail(PeerId, Mail),
     /// Search for an account whose author is said to be back online.
     Returned(Account),
+    /// Handle a request for other followers, or its response.
+    Referral(PeerId, Referral),
     /// Record a protocol violation.
     Fault(PeerId, &'static str),
     /// Increment a counter.
@@ -120,6 +126,11 @@ impl Gossip {
     /// The known heads of a followed account.
     pub(super) fn heads(&self, account: Account) -> Option<&Heads> {
         self.heads.get(&account)
+    }
+
+    /// The joined accounts that a peer follows too.
+    pub(super) fn shared_accounts(&self, peer: PeerId) -> Vec<Account> {
+        self.push.shared_accounts(peer)
     }
 
     /// The connected peers that follow an account too.
@@ -292,6 +303,12 @@ impl Gossip {
         let message = match Message::from_bytes(frame) {
             Ok(message) => message,
             Err(MessageError::Unknown(returned::KIND)) => return self.on_return(peer, frame, now),
+            Err(MessageError::Unknown(referral::KIND)) => {
+                let fault = Action::Fault(peer, "messages_malformed");
+                return vec![
+                    Referral::from_bytes(frame).map_or(fault, |one| Action::Referral(peer, one)),
+                ];
+            }
             Err(MessageError::Unknown(_)) => return vec![Action::Count("messages_unknown")],
             Err(_) => return vec![Action::Fault(peer, "messages_malformed")],
         };

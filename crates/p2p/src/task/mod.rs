@@ -23,6 +23,7 @@ mod queries;
 mod ranges;
 mod reachability;
 mod reconnect;
+mod referrals;
 mod relays;
 mod report;
 mod retry;
@@ -31,6 +32,7 @@ mod setup;
 mod subscriptions;
 mod successions;
 mod swarm;
+mod threads;
 mod upnp;
 
 use std::{
@@ -97,6 +99,8 @@ pub struct Task {
     contacts: contacts::Queries,
     successions: successions::Claims,
     hosts: hosts::Hosts,
+    threads: threads::Threads,
+    swarms: referrals::Swarms,
     peer_requests: peer_exchange::Requests,
     counts: BTreeMap<&'static str, u64>,
     /// Accounts whose announcements did not fit in the event channel.
@@ -171,6 +175,7 @@ impl Task {
                 Some(checked) = self.ipfs.checks.join_next() => self.checked(checked),
                 Some(Ok(read)) = self.ranges.reads.join_next() => self.send_range(read),
                 Some(Ok(handled)) = self.hosts.handling.join_next() => self.send_host_response(handled),
+                Some(Ok(handled)) = self.threads.handling.join_next() => self.send_thread_response(handled),
                 Some(Ok(found)) = self.reach.external.lookups.join_next() => {
                     self.names_resolved(&found);
                 }
@@ -214,6 +219,7 @@ impl Task {
         self.rows().store.set_followed(key, false);
         self.rows().client.stop_providing(&key);
         self.upkeep.leave(account);
+        self.swarms.set(account, false);
         self.offer_no_more(account);
         let out = self.gossip.leave(account, now);
         self.execute(out);
@@ -363,7 +369,13 @@ impl Task {
                     self.count("bytes_talked", frame.len() as u64);
                     self.swarm.behaviour_mut().peer_protocol.send(peer, frame);
                 }
-                Action::Tell(event) => self.tell(event),
+                Action::Tell(event) => {
+                    if let Event::Met { accounts, .. } = &event {
+                        self.review_swarms(accounts);
+                    }
+                    self.tell(event);
+                }
+                Action::Referral(peer, referral) => self.on_referral(peer, referral),
                 Action::PeerChanged => self.changes.send_replace(()),
                 Action::Mail(peer, mail) => self.mail(peer, mail),
                 Action::Returned(account) => {

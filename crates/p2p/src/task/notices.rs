@@ -8,6 +8,7 @@ use ourspace_protocol::{
     message::{Mail, Message},
     seams::Member,
 };
+use tokio::sync::oneshot;
 
 use super::{Task, ipfs::Waiter, queries::Purpose};
 use crate::handle::{Event, Post};
@@ -15,15 +16,15 @@ use crate::handle::{Event, Post};
 impl Task {
     pub(super) fn post(&mut self, post: Post) {
         match post {
-            // The caller may have dropped the receiver.
-            Post::Members(account, tell) => {
-                let members = self.gossip.members(account).into_iter();
-                let members = members.map(|peer| Member {
-                    peer: peer.to_string(),
-                    origin: self.origin(&peer),
-                });
-                drop(tell.send(members.collect()));
+            Post::Members(account, tell) => self.tell_members(self.gossip.members(account), tell),
+            Post::Holders(account, locations, tell) => {
+                let holders = self.thread_holders(account, &locations);
+                self.tell_members(holders, tell);
             }
+            Post::RequestThread(peer, request, response) => {
+                self.request_thread(peer, request, response)
+            }
+            Post::ServeThreads(server) => self.threads.server = Some(server),
             Post::SeekMembers(account) => {
                 self.gossip.watch(account);
                 self.search_mirrors(account, Purpose::Mail);
@@ -56,6 +57,15 @@ impl Task {
                 }
             }
         }
+    }
+
+    fn tell_members(&mut self, peers: Vec<PeerId>, tell: oneshot::Sender<Vec<Member>>) {
+        let members = peers.into_iter().map(|peer| Member {
+            peer: peer.to_string(),
+            origin: self.origin(&peer),
+        });
+        // The caller may have dropped the receiver.
+        drop(tell.send(members.collect()));
     }
 
     /// Handles a mailbox message.

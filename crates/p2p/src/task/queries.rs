@@ -35,6 +35,16 @@ pub(super) enum Purpose {
     Mail,
 }
 
+impl Purpose {
+    /// Whether somebody waits for the result.
+    fn is_urgent(&self) -> bool {
+        matches!(
+            self,
+            Self::Resolve(_) | Self::Put(Some(_)) | Self::Ask(..) | Self::Session(_)
+        )
+    }
+}
+
 /// The purposes of the open queries.
 #[derive(Debug, Default)]
 pub(super) struct Queries(HashMap<QueryId, Purpose>);
@@ -63,6 +73,13 @@ impl Task {
         let dht = self.rows();
         let stored = dht.store.row(&rows::key_of(account));
         let query = dht.client.look_up(account, heads, stored, now);
+        self.track(query, purpose);
+    }
+
+    fn track(&mut self, query: QueryId, purpose: Purpose) {
+        if purpose.is_urgent() {
+            self.rows().urgent.insert(query);
+        }
         self.queries.0.insert(query, purpose);
     }
 
@@ -76,7 +93,7 @@ impl Task {
             None => Effort::Routine,
         };
         let query = self.rows().put(rows::key_of(account), entry, effort);
-        self.queries.0.insert(query, Purpose::Put(caller));
+        self.track(query, Purpose::Put(caller));
     }
 
     /// Searches for an account's mirrors.
@@ -89,7 +106,7 @@ impl Task {
         };
         let stored = self.rows().stored_providers(&key);
         let query = self.rows().client.search(key, effort, stored, now);
-        self.queries.0.insert(query, purpose);
+        self.track(query, purpose);
     }
 
     /// Searches for the nodes that hold notices under an inbox key.
@@ -97,7 +114,7 @@ impl Task {
         let now = self.now();
         let stored = self.rows().stored_providers(&key);
         let query = self.rows().client.poll(key, is_own, stored, now);
-        self.queries.0.insert(query, Purpose::Mail);
+        self.track(query, Purpose::Mail);
     }
 
     pub(super) fn provide(&mut self, key: Key, effort: Effort) {
@@ -110,7 +127,9 @@ impl Task {
         let is_unwanted =
             |_: &_, one: &mut Purpose| matches!(one, Purpose::Resolve(found) if found.is_closed());
         for (query, _) in self.queries.0.extract_if(is_unwanted) {
-            self.swarm.behaviour_mut().rows.client.cancel(query);
+            let dht = &mut self.swarm.behaviour_mut().rows;
+            dht.urgent.remove(&query);
+            dht.client.cancel(query);
         }
     }
 
@@ -143,7 +162,7 @@ impl Task {
                 self.ask_providers(*account, peers, &found.clone());
             }
             Some(&Purpose::Session(session)) => self.add_session_providers(session, peers),
-            _ => self.meet(peers),
+            _ => self.meet(peers, false),
         }
     }
 
@@ -151,7 +170,7 @@ impl Task {
         peers.retain(|peer| peer != self.swarm.local_peer_id());
         let all = Vec::from_iter(peers.iter().map(PeerId::to_string));
         // Dial now, while their addresses are known.
-        self.meet(peers);
+        self.meet(peers, true);
         let bitswap = self.swarm.behaviour().bitswap.handle();
         bitswap.add_providers(session, &all);
     }
@@ -165,10 +184,14 @@ impl Task {
     }
 
     /// Connects to some of a key's providers.
-    fn meet(&mut self, peers: Vec<PeerId>) {
+    fn meet(&mut self, peers: Vec<PeerId>, is_urgent: bool) {
         for peer in peers.into_iter().take(QUERY_FANOUT) {
+            let dial = match is_urgent {
+                true => peer.into(),
+                false => self.rows().background_dial(peer, Vec::new()),
+            };
             if !self.swarm.is_connected(&peer)
-                && let Err(error) = self.swarm.dial(peer)
+                && let Err(error) = self.swarm.dial(dial)
             {
                 tracing::debug!(%peer, %error, "could not dial peer");
             }
@@ -177,6 +200,7 @@ impl Task {
 
     fn query_ended(&mut self, query: QueryId, outcome: Outcome) {
         let Outcome { found, asked, .. } = outcome;
+        self.rows().urgent.remove(&query);
         self.count("queries", 1);
         self.count(counter(outcome.kind), 1);
         self.count("queries_requests", outcome.requests.into());

@@ -12,10 +12,7 @@ use libp2p::{
     Multiaddr, PeerId,
     core::{ConnectedPoint, transport::ListenerId},
     multiaddr::Protocol,
-    swarm::{
-        ConnectionError,
-        dial_opts::{DialOpts, PeerCondition},
-    },
+    swarm::ConnectionError,
 };
 use ourspace_protocol::{backoff::Backoff, time::Millis};
 
@@ -267,11 +264,7 @@ impl Task {
             .lost
             .retain(|peer, _| !swarm.is_connected(peer));
         for (peer, addresses) in self.reconnect.due(now) {
-            let opts = DialOpts::peer_id(peer)
-                .condition(PeerCondition::DisconnectedAndNotDialing)
-                .addresses(addresses)
-                .extend_addresses_through_behaviour()
-                .build();
+            let opts = self.rows().background_dial(peer, addresses);
             if let Err(error) = self.swarm.dial(opts) {
                 tracing::debug!(%peer, %error, "could not redial peer");
             }

@@ -107,6 +107,8 @@ impl Task {
             contacts: Default::default(),
             successions: Default::default(),
             hosts: Hosts::new(websockets),
+            threads: super::threads::Threads::default(),
+            swarms: super::referrals::Swarms::new(behaviour::secret_rng(config)),
             peer_requests: BTreeMap::new(),
             counts: BTreeMap::from_iter(reach.onions.lacks_quic.then_some(("quic_unsupported", 1))),
             deferred: Vec::new(),

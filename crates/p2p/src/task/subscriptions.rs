@@ -19,6 +19,7 @@ impl Task {
         let key = rows::key_of(account);
         self.rows().store.set_followed(key, true);
         self.upkeep.join(account, own, now);
+        self.swarms.set(account, provide);
         match provide {
             true => self.ipfs.join(account, own),
             false => drop(self.gossip.unlisted.insert(account)),

@@ -161,6 +161,7 @@ impl Task {
             BehaviourEvent::Contacts(event) => self.contact_event(event),
             BehaviourEvent::Successions(event) => self.succession_event(event),
             BehaviourEvent::Hosts(event) => self.host_event(event),
+            BehaviourEvent::Threads(event) => self.thread_event(event),
             BehaviourEvent::PeerExchange(event) => self.peer_exchange_event(event),
             BehaviourEvent::Ranges(event) => self.range_event(event),
             BehaviourEvent::Upnp(event) => {
@@ -220,8 +221,10 @@ impl Task {
                 self.execute(out);
             }
             peer_protocol::Event::Closed(peer) => {
+                let shared = self.gossip.shared_accounts(peer);
                 let out = self.gossip.closed(peer, now);
                 self.execute(out);
+                self.review_swarms(&shared);
             }
             peer_protocol::Event::Frame(peer, frame) => {
                 if !self.peers.may_speak(&peer, now) {

@@ -15,6 +15,8 @@ pub mod lookup;
 pub mod mailbox;
 pub mod push;
 pub mod rate;
+#[doc(hidden)]
+pub mod referrals;
 pub mod rng;
 pub mod rows;
 pub mod upkeep;

@@ -8,6 +8,8 @@
 mod decode;
 mod encode;
 #[doc(hidden)]
+pub mod referral;
+#[doc(hidden)]
 pub mod returned;
 
 use crate::{

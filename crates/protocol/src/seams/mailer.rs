@@ -34,6 +34,18 @@ pub trait Mailer: Send + Sync {
     /// Sends a message, or drops it if the peer has disconnected.
     fn send(&self, peer: String, mail: Mail) -> BoxFuture<'_, ()>;
 
+    /// The peers that keep an account's threads, the likeliest to have all first. The nodes among its `locations` are dialed.
+    #[doc(hidden)]
+    fn holders(&self, account: Account, _locations: Vec<String>) -> BoxFuture<'_, Vec<Member>> {
+        self.members(account)
+    }
+
+    /// Sends a request of [`thread_sync`](crate::thread_sync), and returns the response.
+    #[doc(hidden)]
+    fn request_thread(&self, _peer: String, _request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
+        Box::pin(async { None })
+    }
+
     /// Reports a protocol violation by a peer.
     fn fault(&self, peer: String, what: &'static str) -> BoxFuture<'_, ()>;
 }

@@ -7,7 +7,6 @@ pub(crate) mod compact;
 pub(crate) mod holdings;
 pub(crate) mod integrity;
 pub(crate) mod lock;
-pub(crate) mod memo;
 pub(crate) mod reader;
 pub(crate) mod root_pages;
 pub(crate) mod schema;

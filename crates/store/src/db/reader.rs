@@ -154,6 +154,30 @@ impl<'s> Reader<'s> {
         }
     }
 
+    /// Up to `limit` items of followed feeds whose IDs are in an inclusive range.
+    #[doc(hidden)]
+    pub fn followed_ids(
+        &self,
+        range: std::ops::RangeInclusive<ItemId>,
+        limit: usize,
+    ) -> Result<Vec<(Account, ItemId)>, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT address, id FROM (
+               SELECT account, id FROM post WHERE id BETWEEN ?1 AND ?2
+               UNION ALL SELECT account, id FROM reaction WHERE id BETWEEN ?1 AND ?2) AS item
+             CROSS JOIN follow USING (account) CROSS JOIN account ON number = item.account LIMIT ?3",
+        )?;
+        let values = rusqlite::params![
+            range.start().0,
+            range.end().0,
+            i64::try_from(limit).unwrap_or(i64::MAX)
+        ];
+        let rows = find.query_map(values, |row| {
+            Ok((Account(row.get(0)?), ItemId(row.get(1)?)))
+        })?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
     /// The IDs of an account's posts that have older versions.
     ///
     /// # Errors

@@ -56,10 +56,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[21],
     ADDED[22],
     ADDED[23],
+    ADDED[24],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 24] = [
+const ADDED: [&str; 25] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -84,6 +85,7 @@ const ADDED: [&str; 24] = [
     include_str!("../../migrations/0035_links.sql"),
     include_str!("../../migrations/0036_events.sql"),
     include_str!("../../migrations/0037_communities.sql"),
+    include_str!("../../migrations/0038_threads.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0 to 0.4.0. They can be read without the rest of [`ADDED`].

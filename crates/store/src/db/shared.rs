@@ -1,15 +1,15 @@
 //! State shared by a store's snapshots and transactions, including the read connection pool.
 
 use std::{
+    any::Any,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
-use ourspace_protocol::account::Account;
 use rusqlite::Connection;
 
 use crate::{
-    db::{memo::Memo, schema, step_counter::StepCounter},
+    db::{schema, step_counter::StepCounter},
     error::StoreError,
     tables::{
         codec::Codec, follow_modes::FollowModes, parse_cache::ParseCache, tokenizer::Words,
@@ -26,7 +26,7 @@ pub(crate) struct Shared {
     pub(crate) codec: Codec,
     pub(crate) parsed: ParseCache,
     pub(crate) follows: Mutex<Option<Arc<FollowModes>>>,
-    pub(crate) names: Memo<(i64, Account, usize)>,
+    pub(crate) names: Mutex<Option<Box<dyn Any + Send>>>,
     pub(crate) steps: OnceLock<StepCounter>,
     pub(crate) words: Mutex<Words>,
     known: Mutex<VerifiedCache>,
@@ -42,7 +42,7 @@ impl Shared {
             codec: Codec::default(),
             parsed: ParseCache::default(),
             follows: Mutex::default(),
-            names: Memo::new(),
+            names: Mutex::default(),
             steps: OnceLock::new(),
             words: Mutex::new(Words::new()?),
             known: Mutex::default(),

@@ -122,11 +122,12 @@ impl Reader<'_> {
             )
         };
         let sql = format!(
-            "SELECT address, id, reason, date, {} FROM answer JOIN account ON number = account
+            "SELECT address, id, reason, date, {}, 0 AS is_stranger FROM answer JOIN account ON number = account
              WHERE target = ?1 AND item = ?2 AND reason IN ('reply', 'thread')
              UNION ALL
-             SELECT sender, item, reason, written, {} FROM notice
-             WHERE target = ?1 AND about = ?2 AND reason IN ('reply', 'thread') AND {NOWHERE}",
+             SELECT sender, item, reason, written, {}, standing % 3 = 2 FROM notice
+             WHERE target = ?1 AND about = ?2 AND reason IN ('reply', 'thread') AND {NOWHERE}
+             ORDER BY is_stranger",
             has_children("address", "answer.id"),
             has_children("notice.sender", "notice.item"),
         );
@@ -134,15 +135,30 @@ impl Reader<'_> {
         let mut all = Vec::new();
         let mut seen = BTreeSet::from([root]);
         let mut queue = VecDeque::from([root]);
-        while let Some(parent @ (account, id)) = queue.pop_front() {
-            let mut rows = find.query(params![account.0, id.0])?;
-            while all.len() < limit
-                && let Some(row) = rows.next()?
-            {
-                let Some(answer) = answer_of(row)? else {
-                    continue;
-                };
-                if row.get(4)? && seen.insert(answer.by) {
+        // Strangers come last, so that a flood displaces nobody's reply at any depth.
+        let mut strangers = VecDeque::new();
+        while all.len() < limit {
+            let mut found = VecDeque::new();
+            if let Some(parent @ (account, id)) = queue.pop_front() {
+                let mut rows = find.query(params![account.0, id.0])?;
+                while found.len() + strangers.len() < 2 * limit
+                    && let Some(row) = rows.next()?
+                {
+                    let has_children: bool = row.get(4)?;
+                    let reply = answer_of(row)?.map(|answer| (parent, answer, has_children));
+                    match row.get(5)? {
+                        true if strangers.len() >= limit => break,
+                        true => strangers.extend(reply),
+                        false => found.extend(reply),
+                    }
+                }
+            } else if strangers.is_empty() {
+                break;
+            } else {
+                found.extend(strangers.pop_front());
+            }
+            for (parent, answer, has_children) in found.into_iter().take(limit - all.len()) {
+                if has_children && seen.insert(answer.by) {
                     queue.push_back(answer.by);
                 }
                 all.push((parent, answer));

@@ -300,9 +300,12 @@ impl Private<'_> {
 
     /// The recipients that have messages in the outbox.
     pub fn outbox_recipients(&self) -> Result<Vec<Peer>, StoreError> {
-        self.all("SELECT DISTINCT recipient FROM message_outbox", [], |row| {
-            peer_at(row, 0)
-        })
+        // DISTINCT would read every row.
+        let sql = "WITH RECURSIVE next (peer) AS (
+                     SELECT min(recipient) FROM message_outbox
+                     UNION ALL SELECT (SELECT min(recipient) FROM message_outbox WHERE recipient > peer) FROM next WHERE peer IS NOT NULL)
+                   SELECT peer FROM next WHERE peer IS NOT NULL";
+        self.all(sql, [], |row| peer_at(row, 0))
     }
 
     /// The outbox for a recipient, oldest first; with an ID, only that message, even if it is held.

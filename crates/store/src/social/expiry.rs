@@ -3,24 +3,32 @@
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::params;
 
+use super::thread_archive::{ARCHIVE, HAS_POST};
 use crate::{db::writer::Writer, error::StoreError, tables::columns::instant};
 
 impl Writer<'_> {
-    /// Deletes notices for other accounts that were signed before `date`. Those for `own` leave the
-    /// mailbox but are retained, since they may be the only local copy of a reply.
+    /// Takes the notices that were signed before `date` out of the mailboxes. Those for `own` stay as notifications, and
+    /// others stay with their post. Returns how many were deleted, including those of deleted posts.
     ///
     /// # Errors
     /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn expire_notices(&self, own: Account, date: Millis) -> Result<usize, StoreError> {
-        let old = "UPDATE notice SET standing = standing + 3 WHERE date < ? AND target = ? AND standing < 3";
-        self.conn.execute(old, params![instant(date)?, own.0])?;
-        // Retracted notices are not worth retaining.
-        let drop = "DELETE FROM notice WHERE date < ? AND (target <> ? OR reason IS NULL)";
-        Ok(self.conn.execute(drop, params![instant(date)?, own.0])?)
+        let date = instant(date)?;
+        let old = "UPDATE notice SET standing = standing + 3
+                   WHERE date < ? AND target = ? AND standing < 3 AND reason IS NOT NULL";
+        self.conn.execute(old, params![date, own.0])?;
+        let archive =
+            format!("UPDATE notice SET {ARCHIVE} WHERE date < ? AND standing < 3 AND {HAS_POST}");
+        self.conn.execute(&archive, [date])?;
+        let drop = "DELETE FROM notice WHERE date < ? AND standing < 3 OR standing > 5 AND EXISTS (
+                      SELECT 1 FROM account JOIN tombstone ON tombstone.account = number
+                      WHERE address = notice.target AND tombstone.id = notice.about)";
+        Ok(self.conn.execute(drop, [date])?)
     }
 
     /// Evicts the oldest notices for accounts other than `own` until they fit in `bytes`.
-    /// Strangers' notices go first, and outgoing ones are exempt.
+    /// Strangers' notices go first, and outgoing ones are exempt. The archives of the user's posts, and those of all others, get
+    /// as many bytes again.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
@@ -29,16 +37,18 @@ impl Writer<'_> {
             "DELETE FROM notice WHERE rowid IN (SELECT number FROM (
                SELECT rowid AS number, sum(length(record) + length(delta))
                  OVER (ORDER BY standing, date DESC, rowid) AS held
-               FROM notice WHERE target <> ?1 AND standing <> 0)
+               FROM notice WHERE target <> ?1 AND standing IN (1, 2))
              WHERE held > ?2)",
         )?;
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
-        let dropped = drop.execute(params![own.0, bytes])?;
+        let dropped = drop.execute(params![own.0, bytes])?
+            + self.bound_archives(own, true, bytes)?
+            + self.bound_archives(own, false, bytes)?;
         // The user's expired notices are in no mailbox, so they need their own limit.
         let old = "DELETE FROM notice WHERE rowid IN (SELECT number FROM (
                SELECT rowid AS number, sum(length(record) + length(delta))
                  OVER (ORDER BY standing, date DESC, rowid) AS held
-               FROM notice WHERE target = ?1 AND standing > 2)
+               FROM notice WHERE target = ?1 AND standing BETWEEN 3 AND 5)
              WHERE held > ?2)";
         self.conn.execute(old, params![own.0, bytes])?;
         // Forget the names of senders with no remaining data.

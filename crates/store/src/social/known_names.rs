@@ -1,5 +1,7 @@
 //! The names of all known accounts in one query, for searching them.
 
+use std::{collections::BTreeMap, sync::PoisonError};
+
 use ourspace_protocol::{account::Account, foreign::Network};
 use rusqlite::params;
 
@@ -34,6 +36,17 @@ impl KnownName {
     }
 }
 
+/// Names by account, for follows, then for the user, then for strangers.
+type Names = BTreeMap<(u8, Account), KnownName>;
+
+/// The names as they were after a row of `name_change`.
+struct NameCache {
+    change: [i64; 2],
+    own: Account,
+    strangers: usize,
+    names: Names,
+}
+
 impl Reader<'_> {
     /// The names of all follows, then of `own`, then of up to `strangers` senders of notices.
     /// Each account is listed once.
@@ -57,19 +70,67 @@ impl Reader<'_> {
         strangers: usize,
         matches: impl Fn(&KnownName) -> bool,
     ) -> Result<Vec<KnownName>, StoreError> {
-        let names: i64 = self
-            .conn()?
-            .prepare_cached("SELECT value FROM name_revision")?
-            .query_row([], |row| row.get(0))?;
-        let key =
-            self.shared
-                .is_migrated()
-                .then_some((names ^ self.follows_revision()?, own, strangers));
-        let all = self
+        let mut cache = self
             .shared
             .names
-            .get(key, || self.read_names(own, strangers))?;
-        Ok(all.iter().filter(|one| matches(one)).cloned().collect())
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let old = cache
+            .take()
+            .and_then(|old| old.downcast::<NameCache>().ok())
+            .filter(|old| (old.own, old.strangers) == (own, strangers));
+        let names = match old
+            .map(|old| self.updated_names(*old))
+            .transpose()?
+            .flatten()
+        {
+            Some(names) => names,
+            None => self.read_names(own, strangers, None)?,
+        };
+        let found = names.values().filter(|one| matches(one)).cloned().collect();
+        if self.shared.is_migrated() {
+            let sql = "SELECT number, tag FROM name_change ORDER BY number DESC LIMIT 1";
+            let change = self
+                .conn()?
+                .prepare_cached(sql)?
+                .query_row([], |row| Ok([row.get(0)?, row.get(1)?]))?;
+            *cache = Some(Box::new(NameCache {
+                change,
+                own,
+                strangers,
+                names,
+            }));
+        }
+        Ok(found)
+    }
+
+    /// Applies the changes since the cache was filled, if all are known.
+    fn updated_names(&self, cache: NameCache) -> Result<Option<Names>, StoreError> {
+        let NameCache {
+            change,
+            own,
+            strangers,
+            mut names,
+        } = cache;
+        let conn = self.conn()?;
+        if !conn
+            .prepare_cached("SELECT 1 FROM name_change WHERE number = ? AND tag = ?")?
+            .exists(change)?
+        {
+            return Ok(None);
+        }
+        let mut changed =
+            conn.prepare_cached("SELECT DISTINCT address FROM name_change WHERE number > ?")?;
+        for account in changed.query_map([change[0]], |row| row.get(0).map(Account))? {
+            let account = account?;
+            for tier in 0..3 {
+                names.remove(&(tier, account));
+            }
+            names.extend(self.read_names(own, strangers, Some(account))?);
+        }
+        // With too many strangers, a change of one decides about another.
+        let count = names.range((2, Account([0; 20]))..).count();
+        Ok((count < strangers.max(1)).then_some(names))
     }
 
     /// Whether exactly one stored profile has a display name, apart from spaces, ASCII case and
@@ -93,17 +154,26 @@ impl Reader<'_> {
         Ok(count.query_row([name], |row| row.get(0))?)
     }
 
-    fn read_names(&self, own: Account, strangers: usize) -> Result<Vec<KnownName>, StoreError> {
-        let mut find = self.conn()?.prepare_cached(
+    fn read_names(
+        &self,
+        own: Account,
+        strangers: usize,
+        only: Option<Account>,
+    ) -> Result<Names, StoreError> {
+        let (follows, is_wanted) = match only {
+            Some(_) => ("account CROSS JOIN follow", "= ?3"),
+            None => ("follow CROSS JOIN account", "IS NOT ?3"),
+        };
+        let mut find = self.conn()?.prepare_cached(&format!(
             "WITH known (tier, address, number) AS (
-               SELECT 0, address, number FROM follow CROSS JOIN account ON number = account
-               WHERE address != ?1
+               SELECT 0, address, number FROM {follows} ON number = account
+               WHERE address != ?1 AND address {is_wanted}
                UNION ALL
                SELECT 1, ?1, (SELECT number FROM account WHERE address = ?1)
                UNION ALL
                SELECT * FROM (
                  SELECT 2, address, number FROM stranger LEFT JOIN account USING (address)
-                 WHERE address != ?1 AND NOT EXISTS (SELECT 1 FROM follow WHERE account = number)
+                 WHERE address != ?1 AND address {is_wanted} AND NOT EXISTS (SELECT 1 FROM follow WHERE account = number)
                  ORDER BY address LIMIT ?2))
              SELECT address,
                coalesce(nullif(source ->> '$.display_name.value', ''),
@@ -111,19 +181,20 @@ impl Reader<'_> {
                concat(source -> '$.names.value', url), tier
              FROM known
              LEFT JOIN about ON about.account = number AND what = 'profile'
-             LEFT JOIN web_feed ON web_feed.account = number",
+             LEFT JOIN web_feed ON web_feed.account = number"
+        ))?;
+        let rows = find.query_map(
+            params![own.0, most(strangers), only.map(|one| one.0)],
+            |row| {
+                let name = KnownName {
+                    account: Account(row.get(0)?),
+                    name: row.get(1)?,
+                    folded_name: fold(&row.get::<_, String>(1)?),
+                    aliases: fold(&row.get::<_, String>(2)?),
+                };
+                Ok(((row.get(3)?, name.account), name))
+            },
         )?;
-        let rows = find.query_map(params![own.0, most(strangers)], |row| {
-            let name = KnownName {
-                account: Account(row.get(0)?),
-                name: row.get(1)?,
-                folded_name: fold(&row.get::<_, String>(1)?),
-                aliases: fold(&row.get::<_, String>(2)?),
-            };
-            Ok((row.get(3)?, name))
-        })?;
-        let mut all: Vec<(u8, KnownName)> = rows.collect::<Result<_, _>>()?;
-        all.sort_unstable_by_key(|(tier, one)| (*tier, one.account));
-        Ok(all.into_iter().map(|(_, one)| one).collect())
+        Ok(rows.collect::<Result<_, _>>()?)
     }
 }

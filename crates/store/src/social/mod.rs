@@ -9,4 +9,5 @@ pub(crate) mod marks;
 pub(crate) mod notices;
 pub(crate) mod senders;
 pub(crate) mod suggestions;
+pub(crate) mod thread_archive;
 pub(crate) mod webfeed;

@@ -202,7 +202,8 @@ impl Reader<'_> {
         since: Millis,
         limit: usize,
     ) -> Result<Vec<KeptNotice>, StoreError> {
-        let rest = "target = ? AND reason IS NOT NULL AND came > ? ORDER BY came LIMIT ?";
+        let rest =
+            "target = ? AND reason IS NOT NULL AND standing < 6 AND came > ? ORDER BY came LIMIT ?";
         kept(
             self.conn()?,
             rest,
@@ -229,7 +230,7 @@ impl Reader<'_> {
         limit: usize,
     ) -> Result<Vec<KeptNotice>, StoreError> {
         let Cursor { key, account } = before.unwrap_or(Cursor::NEWEST);
-        let rest = "target = ?1 AND reason IS NOT NULL
+        let rest = "target = ?1 AND reason IS NOT NULL AND standing < 6
             AND date <= ?2 AND (date < ?2 OR (item, sender) > (?3, ?4))
             ORDER BY date DESC, item, sender LIMIT ?5";
         let values = params![
@@ -362,7 +363,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Inserts or replaces a notice, to be delivered to `owed` mirrors.
+    /// Inserts or replaces a notice, to be delivered to `owed` mirrors. A retraction stays with the post of what it replaces.
     ///
     /// # Errors
     /// [`StoreError`] on a database error; [`StoreError::Date`].
@@ -382,7 +383,9 @@ impl Writer<'_> {
             "INSERT OR REPLACE INTO notice
                (target, sender, item, mark, date, gone, written, standing, origin, reason, about,
                 came, owed, next, tries, record, delta)
-             VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, 0, 0, ?14, ?15)",
+             VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10,
+               coalesce(?11, (SELECT about FROM notice WHERE ?10 IS NULL AND target = ?1 AND sender = ?2 AND item = ?3)),
+               ?12, ?13, 0, 0, ?14, ?15)",
         )?;
         put.execute(params![
             target.0,

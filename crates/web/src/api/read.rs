@@ -118,7 +118,7 @@ pub(super) fn item(call: &ApiCall) -> Result<Answer, Problem> {
 pub(super) fn thread(call: &ApiCall) -> Result<Answer, Problem> {
     call.app
         .node
-        .fetch_foreign(call.account()?, Some(call.id()?), FOREIGN_WAIT);
+        .fetch_replies(call.account()?, call.id()?, FOREIGN_WAIT);
     let thread = call.snapshot()?.thread(call.account()?, call.id()?)?;
     Answer::of(&call.snapshot()?.thread_details(&thread)?)
 }

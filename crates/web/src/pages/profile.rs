@@ -254,7 +254,7 @@ fn show(request: &PageRequest, account: Account, params: &Params) -> PageResult 
     if is_preview && (request.visits || params.invite.is_some()) {
         preview::start(request, account, params.post);
     }
-    request.fetch_foreign(account, None);
+    request.fetch_opened(account, None);
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let posts = posts(&view, account, tab, params)?;

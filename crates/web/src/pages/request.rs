@@ -254,12 +254,15 @@ impl PageRequest {
         &self.app.node
     }
 
-    /// Fetches a thread or a profile that the user has opened from another network. The user's own
+    /// Fetches what is missing of a thread, or a profile on another network, that the user has opened. The user's own
     /// post does not wait for that.
-    pub(super) fn fetch_foreign(&self, account: Account, post: Option<ItemId>) {
+    pub(super) fn fetch_opened(&self, account: Account, post: Option<ItemId>) {
         if self.visits {
             let wait = std::time::Duration::from_secs((account != self.own()).into());
-            self.app.node.fetch_foreign(account, post, wait);
+            match post {
+                Some(post) => self.app.node.fetch_replies(account, post, wait),
+                None => self.app.node.fetch_foreign(account, None, wait),
+            }
         }
     }
 

@@ -121,7 +121,7 @@ pub(super) fn thread(
     if (request.visits || request.swaps) && needs_preview(request, requested)? {
         return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
     }
-    request.fetch_foreign(requested.0, Some(requested.1));
+    request.fetch_opened(requested.0, Some(requested.1));
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let outline = snapshot.thread_outline(requested.0, requested.1)?;

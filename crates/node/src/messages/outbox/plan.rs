@@ -17,7 +17,7 @@ use ourspace_e2ee::{
 use ourspace_protocol::{
     account::Account, carrier::Detached, hash::sha256, time::Millis, tox::Peer,
 };
-use ourspace_store::{MessageBody, Private, StoreError, StoredMessage, Writer};
+use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage, Writer};
 
 use super::{RETENTION, queue_cache::QueueCache};
 use crate::home::{catch_up::CatchUp, copies};
@@ -407,7 +407,10 @@ impl Plan {
                 let fits = item.receipts.is_some() || share.is_some_and(|share| used <= share);
                 match &item.part {
                     _ if fits => used += item.size,
-                    Part::Direct(one) if readers.iter().any(|one| one.account != own) => {
+                    Part::Direct(one)
+                        if one.status == Delivery::Sent
+                            && readers.iter().any(|one| one.account != own) =>
+                    {
                         self.displaced.push(one.number)
                     }
                     _ => {}
@@ -435,7 +438,9 @@ impl Plan {
             .flat_map(|(_, items)| items)
             .filter(|one| published.contains(&one.key))
         {
-            if let Some(message) = item.message(private)? {
+            let is_sent =
+                matches!(&item.part, Part::Direct(one) if one.status != Delivery::Waiting);
+            if !is_sent && let Some(message) = item.message(private)? {
                 crate::messages::unmirrored::mark_sent(writer, &message)?;
             }
         }

@@ -22,7 +22,7 @@ use crate::{
     home::Home,
     identity::{Identity, IdentityError},
     publishing::{
-        mailbox::ItemReader,
+        mailbox::find_item,
         publish::{PublishError, When, publish_as},
         short_text::Syntax,
     },
@@ -266,12 +266,10 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
             "a public item cannot refer to a friends-only post",
         ));
     }
-    let here = ItemReader::new(&reader)
-        .find(*account, *id)
-        .map_err(|error| match error {
-            ReadError::Home(error) => IdentityError::from(error).into(),
-            ReadError::State(error) => PublishError::from(error),
-        });
+    let here = find_item(&reader, *account, *id).map_err(|error| match error {
+        ReadError::Home(error) => IdentityError::from(error).into(),
+        ReadError::State(error) => PublishError::from(error),
+    });
     let Some(parent) = here? else {
         if *account != own {
             return Ok(None);

@@ -19,6 +19,7 @@ use ourspace_protocol::{
     message::Answer,
     notice::{self, FOLLOW, Matter, Notice, State},
     record::SignedRecord,
+    thread_sync::POST_NOTICES,
     time::Millis,
     verify::{Context, KnownGrants},
 };
@@ -44,6 +45,8 @@ pub(crate) struct Handed {
     pub(crate) delta: Vec<u8>,
     /// The subnet it came from.
     pub(crate) origin: u64,
+    /// Whether this node has asked for it, so that it may be older than a mailbox allows.
+    pub(crate) is_requested: bool,
 }
 
 /// The outcome of processing a notice.
@@ -51,7 +54,7 @@ pub(crate) struct Handed {
 pub(crate) struct Taken {
     /// The response, or an error if the notice is invalid.
     pub(crate) answer: Result<Answer, Fault>,
-    /// When it was signed, if it contained anything new.
+    /// When it was signed, if anything of it entered the mailbox.
     pub(crate) new: Option<Millis>,
     /// The number of new or changed items it was stored for.
     pub(crate) rows: usize,
@@ -126,6 +129,7 @@ pub(crate) fn note(
                 mailbox.put(writer, &notice, &matter, entry, now)?;
             }
         }
+        mailbox.close(writer)?;
     }
     Ok(())
 }
@@ -185,8 +189,9 @@ pub(crate) fn take(
     } else {
         Standing::Stranger(handed.origin)
     };
+    mailbox.takes_expired = handed.is_requested;
     let taken = put_all(writer, mailbox, &notice, standing, now)?;
-    if taken.new.is_some() && sender != own {
+    if taken.rows > 0 && sender != own {
         // The sender may not be followed here, and a notice never triggers a fetch.
         if let Some(name) = notice.name() {
             writer.tell_name(sender, &name.value, name.written)?;
@@ -225,10 +230,11 @@ fn put_all(
             continue;
         }
         let entry = entry(notice, &matter, standing);
-        let answer = match mailbox.put(writer, notice, &matter, entry, now)? {
+        let (offered, is_stored) = mailbox.put(writer, notice, &matter, entry, now)?;
+        rows += usize::from(is_stored);
+        let answer = match offered {
             Offered::In(_) => {
                 new = Some(notice.date());
-                rows += 1;
                 Answer::Kept
             }
             Offered::Known => Answer::Kept,
@@ -282,6 +288,9 @@ pub(crate) struct OpenMailbox {
     mailbox: Mailbox,
     /// The last arrival time, used to keep arrival times unique.
     last: Millis,
+    takes_expired: bool,
+    /// The posts whose archives have grown.
+    grown: BTreeSet<ItemId>,
 }
 
 impl OpenMailbox {
@@ -290,10 +299,19 @@ impl OpenMailbox {
             target,
             mailbox: writer.mailbox(target, secret(writer)?)?,
             last: writer.last_notice(target)?.unwrap_or(0),
+            takes_expired: false,
+            grown: BTreeSet::new(),
         })
     }
 
-    /// Offers the mailbox a notice's entry for one item.
+    /// Applies the limit of each post's archive.
+    pub(crate) fn close(self, writer: &Writer<'_>) -> Result<(), StoreError> {
+        let trim = |post| writer.trim_archive((self.target, post), POST_NOTICES);
+        self.grown.iter().copied().try_for_each(trim)
+    }
+
+    /// Offers the mailbox a notice's entry for one item. What has no place there stays with its post. Also returns
+    /// whether anything new was stored.
     fn put(
         &mut self,
         writer: &Writer<'_>,
@@ -301,16 +319,32 @@ impl OpenMailbox {
         matter: &Matter,
         entry: Entry,
         now: Millis,
-    ) -> Result<Offered, StoreError> {
+    ) -> Result<(Offered, bool), StoreError> {
         let key = (notice.sender(), matter.item);
-        let before = self.mailbox.get(&key).copied();
-        let offered = self.mailbox.offer(key, entry, now);
-        let Offered::In(out) = offered else {
-            return Ok(offered);
-        };
-        if let Some(out) = out.filter(|out| *out != key) {
-            writer.drop_notice(self.target, out)?;
+        let archived = writer.archived_notice(self.target, key)?;
+        if archived.is_some_and(|old| old.rank() > entry.rank()) {
+            return Ok((Offered::Older, false));
         }
+        let before = self.mailbox.get(&key).copied().or(archived);
+        let offered = self.mailbox.offer(key, entry, now);
+        let is_new = before.is_none_or(|old| old.rank() < entry.rank());
+        let has_post =
+            before.is_some() || matches!(matter.state, State::There { about: Some(_), .. });
+        let overflows = match offered {
+            Offered::In(out) => {
+                if let Some(out) = out.filter(|out| *out != key) {
+                    self.grown.extend(writer.archive_notice(self.target, out)?);
+                }
+                false
+            }
+            Offered::Full if is_new && has_post => true,
+            Offered::Expired
+                if self.takes_expired && is_new && has_post && self.mailbox.get(&key).is_none() =>
+            {
+                true
+            }
+            _ => return Ok((offered, false)),
+        };
         let same = |old: &Entry| (old.written, old.gone) == (entry.written, entry.gone);
         let known = match before.filter(same) {
             // A duplicate from another of the sender's devices must not become unread again.
@@ -335,7 +369,12 @@ impl OpenMailbox {
         };
         let is_own = entry.standing == Standing::Own;
         writer.put_notice(self.target, &kept, if is_own { MIRRORS } else { 0 })?;
-        Ok(offered)
+        if !overflows {
+            return Ok((offered, true));
+        }
+        let post = writer.archive_notice(self.target, key)?;
+        self.grown.extend(post);
+        Ok((offered, post.is_some()))
     }
 }
 

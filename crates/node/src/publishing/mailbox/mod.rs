@@ -8,8 +8,8 @@ mod book;
 mod items;
 
 pub use book::unheard;
-pub(crate) use book::{Concerned, Handed, OpenMailbox, concerned, note, take};
-pub(crate) use items::ItemReader;
+pub(crate) use book::{Concerned, Handed, OpenMailbox, Taken, concerned, note, take};
+pub(crate) use items::{find_item, notice_item};
 
 use std::collections::BTreeSet;
 

@@ -9,10 +9,10 @@ use ourspace_protocol::{
 };
 use ourspace_store::Reader;
 
-use crate::{publishing::mailbox::ItemReader, reading::read::ReadError};
+use crate::{publishing::mailbox::find_item, reading::read::ReadError};
 
-/// Maximum responses examined per item.
-const MAX_RESPONSES: usize = 500;
+/// Maximum responses examined per item, which is more than its archive and the mailbox have.
+const MAX_RESPONSES: usize = 25_000;
 
 /// An item's locally known reply and reaction counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,5 +69,5 @@ pub fn echo(
 /// # Errors
 /// [`ReadError`].
 pub fn known(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
-    ItemReader::new(reader).find(account, id)
+    find_item(reader, account, id)
 }

@@ -18,7 +18,7 @@ mod view;
 
 pub use crate::publishing::mailbox::unheard;
 pub use echo::{Echo, echo, known};
-pub use service::{Letter, NoticeService};
+pub use service::{Letter, NoticeService, ThreadSync};
 pub use thread::{
     Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
 };

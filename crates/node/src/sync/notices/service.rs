@@ -7,6 +7,7 @@ mod deliveries;
 mod incoming;
 mod outgoing;
 mod rounds;
+mod threads;
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -18,6 +19,7 @@ use ourspace_store::NetworkStore;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+pub use self::threads::ThreadSync;
 use self::{deliveries::Deliveries, outgoing::Outgoing, rounds::Rounds};
 use crate::{
     HomeError,
@@ -72,6 +74,7 @@ pub struct NoticeService {
     outgoing: Outgoing,
     rounds: Rounds,
     ingest_state: Arc<IngestState>,
+    threads: Arc<ThreadSync>,
 }
 
 /// State for ingesting notices.
@@ -108,7 +111,19 @@ impl NoticeService {
         getrandom::fill(&mut seed).unwrap_or_default();
         let rng = Rng::new(u64::from_le_bytes(seed));
         let now = clock();
+        let ingest_state = Arc::new(IngestState {
+            memory,
+            known: KnownGrants::new().into(),
+            came: 0.into(),
+        });
         let service = Self {
+            threads: ThreadSync::new(
+                home.clone(),
+                mailer.clone(),
+                clock.clone(),
+                events.clone(),
+                ingest_state.clone(),
+            ),
             home,
             mailer,
             clock,
@@ -119,11 +134,7 @@ impl NoticeService {
             deliveries: Deliveries::default(),
             outgoing: Outgoing::default(),
             rounds: Rounds::new(now, rng),
-            ingest_state: Arc::new(IngestState {
-                memory,
-                known: KnownGrants::new().into(),
-                came: 0.into(),
-            }),
+            ingest_state,
         };
         (service, give)
     }
@@ -136,6 +147,21 @@ impl NoticeService {
     /// Like [`run`](Self::run), but it can be called again after a panic, with the same input
     /// channel.
     pub async fn serve(&mut self, stop: CancellationToken) {
+        let threads = self.threads();
+        tokio::select! {
+            () = self.serve_mailboxes(stop) => {}
+            () = threads.collect_queued() => {}
+        }
+    }
+
+    /// The part that fetches and serves threads.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn threads(&self) -> Arc<ThreadSync> {
+        Arc::clone(&self.threads)
+    }
+
+    async fn serve_mailboxes(&mut self, stop: CancellationToken) {
         let mut watcher = self
             .home
             .changes()

@@ -17,12 +17,13 @@ use serde::Serialize;
 
 use crate::{
     home::Home,
-    publishing::mailbox::ItemReader,
+    publishing::mailbox::find_item,
     reading::{read::ReadError, view::ItemView},
 };
 
-/// Maximum replies shown per thread.
-const MAX_REPLIES: usize = 1_000;
+/// The most replies of a thread that is read at once, and of its outline. A nested reply from a stored feed counts twice.
+const MAX_REPLIES: usize = 2_000;
+const MAX_OUTLINED: usize = 12_000;
 
 /// A thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -99,14 +100,13 @@ pub(crate) fn filtered_thread(
     shown: impl Fn(Account, &ourspace_protocol::feed::model::Item) -> bool,
 ) -> Result<ThreadView, ThreadError> {
     let root = first_of_thread(reader, account, id)?;
-    let mut item_reader = ItemReader::new(reader);
-    let mut view = |(account, id)| {
-        let item = item_reader.find(account, id)?;
+    let view = |(account, id)| {
+        let item = find_item(reader, account, id)?;
         let item = item.filter(|item| (account, id) == root || shown(account, item));
         Ok::<_, ReadError>(item.map(|item| ItemView::new(account, &item)))
     };
     let item = view(root)?;
-    let answers = answers(reader, root)?;
+    let answers = answers(reader, root, MAX_REPLIES)?;
     let circle = reader.circle(&[root.0])?;
     let mut near = HashMap::from([(root.0, true)]);
     for ((whose, _), _) in &answers {
@@ -138,7 +138,7 @@ pub(crate) fn filtered_thread(
 /// [`ReadError`].
 pub fn outline(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Outline, ReadError> {
     let root = first_of_thread(reader, account, id)?;
-    let replies = in_order(root, answers(reader, root)?, |_| false);
+    let replies = in_order(root, answers(reader, root, MAX_OUTLINED)?, |_| false);
     Ok(Outline { root, replies })
 }
 
@@ -151,7 +151,7 @@ pub fn first_of_thread(
     account: Account,
     id: ItemId,
 ) -> Result<Named, ReadError> {
-    let item = ItemReader::new(reader).find(account, id)?;
+    let item = find_item(reader, account, id)?;
     let about = item.filter(|item| item.kind != Kind::Quote);
     let about = about.and_then(|item| item.about);
     Ok(
@@ -166,15 +166,14 @@ pub fn first_of_thread(
 type Answers = Vec<(Named, (Named, Millis))>;
 
 /// Collects all replies below `root`. Those with a missing parent are attached to the root.
-fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
-    let rows = reader.replies_below(root, 2 * MAX_REPLIES)?;
+fn answers(reader: &Reader<'_>, root: Named, limit: usize) -> Result<Answers, ReadError> {
+    let rows = reader.replies_below(root, limit)?;
     let is_reply = |key| rows.binary_search_by_key(&key, |(_, one)| one.by).is_ok();
-    let mut item_reader = ItemReader::new(reader);
     let mut answers = Answers::with_capacity(rows.len());
     for &(mut parent, Answer { by, reason, date }) in &rows {
         // For replies between strangers, a notice gives only the thread, not the parent.
         if reason != Reason::Reply {
-            let about = item_reader.find(by.0, by.1)?.and_then(|item| item.about);
+            let about = find_item(reader, by.0, by.1)?.and_then(|item| item.about);
             parent = match about.map(|about| about.target) {
                 Some(Target::Item(account, id))
                     if (account, id) != by && is_reply((account, id)) =>

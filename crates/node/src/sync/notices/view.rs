@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::{
     home::Home,
-    publishing::mailbox::ItemReader,
+    publishing::mailbox::{find_item, notice_item},
     reading::{
         read::{self, ReadError},
         view::ItemView,
@@ -171,7 +171,6 @@ fn views(
     shown: &impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<Vec<NotificationView>, ReadError> {
     let circle = reader.circle(&[own])?;
-    let mut item_reader = ItemReader::new(reader);
     let mut views = Vec::new();
     for kept in all {
         // Friend requests are shown once they are decrypted.
@@ -181,7 +180,7 @@ fn views(
         if !shown(reason.name(), kept.key)? {
             continue;
         }
-        let Some(item) = item_reader.item(&kept)? else {
+        let Some(item) = notice_item(reader, &kept)? else {
             continue;
         };
         let (account, _) = kept.key;
@@ -227,6 +226,6 @@ pub fn mark_read(home: &Home, until: Option<Millis>) -> Result<(), ReadError> {
 /// [`ReadError`].
 pub fn item(home: &Home, account: Account, id: ItemId) -> Result<Option<ItemView>, ReadError> {
     let reader = home.store().read()?;
-    let item = ItemReader::new(&reader).find(account, id)?;
+    let item = find_item(&reader, account, id)?;
     Ok(item.map(|item| ItemView::new(account, &item)))
 }

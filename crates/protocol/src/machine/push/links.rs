@@ -304,6 +304,10 @@ impl<P: Copy + Ord> Topics<P> {
         Short(sum)
     }
 
+    pub(super) fn shared_accounts(&self, peer: P) -> Vec<Account> {
+        self.shared(peer).map(|(_, tree)| tree.account).collect()
+    }
+
     pub(super) fn overlap(&self, peer: P) -> usize {
         self.shared(peer).count()
     }

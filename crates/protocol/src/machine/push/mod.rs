@@ -20,12 +20,10 @@
 mod events;
 mod links;
 mod out;
+mod queries;
 mod recent;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::events::{Effect, Input, Known};
 use self::{
@@ -35,7 +33,6 @@ use self::{
 };
 use super::rng::Rng;
 use crate::{
-    account::Account,
     announcement::Announcement,
     limits,
     message::{Message, Short, Topic},
@@ -118,44 +115,6 @@ impl<P: Copy + Ord> Push<P> {
             first_sum,
         ];
         all.into_iter().flatten().min()
-    }
-
-    /// All subscribed topics, to send to a newly connected peer.
-    #[must_use]
-    pub fn interests(&self) -> Vec<Topic> {
-        self.topics.all()
-    }
-
-    /// The connected peers.
-    #[must_use]
-    pub fn peers(&self) -> Vec<P> {
-        self.topics.peers()
-    }
-
-    /// The peers with an eager link in any topic. Losing one forces a tree repair.
-    #[must_use]
-    pub fn branches(&self) -> BTreeSet<P> {
-        let topics = self.topics.all().into_iter();
-        topics
-            .flat_map(|topic| self.topics.eager(topic, None))
-            .collect()
-    }
-
-    /// Number of topics shared with `peer`.
-    #[must_use]
-    pub fn overlap(&self, peer: P) -> usize {
-        self.topics.overlap(peer)
-    }
-
-    /// The connected peers that follow an account, whether this node does or not.
-    #[must_use]
-    pub fn members(&self, account: Account) -> Vec<P> {
-        self.topics.members(Topic::of(account))
-    }
-
-    #[doc(hidden)]
-    pub fn subscribers(&self, topic: Topic) -> Vec<P> {
-        self.topics.members(topic)
     }
 
     /// Handles an input and returns its effects in order.

@@ -94,6 +94,44 @@ impl NoticeService {
     }
 }
 
+impl IngestState {
+    /// Stores notices for an account in one durable transaction.
+    pub(super) fn store<'a>(
+        &self,
+        home: &Home,
+        target: Account,
+        notices: impl Iterator<Item = &'a book::Handed>,
+        now: Millis,
+    ) -> Result<Vec<book::Taken>, ReadError> {
+        let own = home.account()?;
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        home.store().write(|writer| {
+            let mut mailbox = book::OpenMailbox::open(writer, target)?;
+            let mut taken = Vec::new();
+            for handed in notices {
+                let one = book::take(
+                    writer,
+                    &self.memory,
+                    own,
+                    handed,
+                    &mut mailbox,
+                    &mut known,
+                    now,
+                )?;
+                let bytes = one.rows * (handed.record.len() + handed.delta.len());
+                self.came.fetch_add(bytes as u64, Ordering::Relaxed);
+                taken.push(one);
+            }
+            mailbox.close(writer)?;
+            if self.came.load(Ordering::Relaxed) > limits::MAILBOXES_BYTES / 16 {
+                self.came.store(0, Ordering::Relaxed);
+                writer.bound_notices(own, limits::MAILBOXES_BYTES)?;
+            }
+            Ok(taken)
+        })
+    }
+}
+
 struct Work {
     home: Arc<Home>,
     state: Arc<IngestState>,
@@ -127,6 +165,7 @@ impl Work {
                         record,
                         delta,
                         origin,
+                        is_requested: false,
                     };
                     notices.entry(target).or_default().push((from, handed));
                 }
@@ -203,7 +242,7 @@ impl Work {
             .try_for_each(|claim| successors::learn(&self.home, &claim, self.now).map(drop))
     }
 
-    /// Stores an account's notices in one durable transaction, then responds.
+    /// Stores an account's notices, then responds.
     fn notices(
         &self,
         target: Account,
@@ -223,33 +262,8 @@ impl Work {
             return Ok(());
         }
         self.learn_successor(target, &notices)?;
-        let own = self.home.account()?;
-        let known = self.state.known.lock();
-        let mut known = known.unwrap_or_else(PoisonError::into_inner);
-        let taken = self.home.store().write(|writer| {
-            let mut mailbox = book::OpenMailbox::open(writer, target)?;
-            let mut taken = Vec::with_capacity(notices.len());
-            for (_, handed) in &notices {
-                let memory = &*self.state.memory;
-                let one = book::take(
-                    writer,
-                    memory,
-                    own,
-                    handed,
-                    &mut mailbox,
-                    &mut known,
-                    self.now,
-                )?;
-                let bytes = one.rows * (handed.record.len() + handed.delta.len());
-                self.state.came.fetch_add(bytes as u64, Ordering::Relaxed);
-                taken.push(one);
-            }
-            if self.state.came.load(Ordering::Relaxed) > limits::MAILBOXES_BYTES / 16 {
-                self.state.came.store(0, Ordering::Relaxed);
-                writer.bound_notices(own, limits::MAILBOXES_BYTES)?;
-            }
-            Ok::<_, ReadError>(taken)
-        })?;
+        let handed = notices.iter().map(|(_, handed)| handed);
+        let taken = self.state.store(&self.home, target, handed, self.now)?;
         for ((from, handed), taken) in notices.into_iter().zip(taken) {
             let record = name(&handed);
             match taken.answer {
@@ -264,16 +278,19 @@ impl Work {
                 Err(fault) if fault.is_theirs => out.faults.push((from.clone(), fault.name)),
                 Err(_) => {}
             }
-            if let Some(date) = taken.new {
+            if taken.rows > 0 {
                 out.changed.insert(target);
-                if date.saturating_add(MAX_FORWARD_AGE) >= self.now {
-                    let notice = Mail::Notice {
-                        target,
-                        record: handed.record,
-                        delta: handed.delta,
-                    };
-                    out.fresh.push((from, target, notice));
-                }
+            }
+            if taken
+                .new
+                .is_some_and(|date| date.saturating_add(MAX_FORWARD_AGE) >= self.now)
+            {
+                let notice = Mail::Notice {
+                    target,
+                    record: handed.record,
+                    delta: handed.delta,
+                };
+                out.fresh.push((from, target, notice));
             }
         }
         Ok(())

@@ -87,6 +87,7 @@ impl NoticeService {
             if !self.kept.contains(&account) || crowded.contains(&account) {
                 continue;
             }
+            self.threads.collect_soon(account, Some(peer.clone()))?;
             let mailbox = self.home.store().read()?.mailbox(account)?;
             if !mailbox.is_empty() || account == self.home.account()? {
                 sums.push((Topic::of(account), mailbox.sum()));
@@ -139,6 +140,7 @@ impl NoticeService {
             self.rounds.compare.remove(account);
             return Ok(());
         }
+        self.threads.collect_soon(account, None)?;
         let members = self.mailer.members(account).await;
         let chosen = self.rounds.rng.take(members, 1);
         let sums = compare::sums(&self.home.store().read()?, account)?;
