@@ -396,7 +396,8 @@ fn the_homes_of_all_releases_are_whole_after_encryption() {
 fn keepassxc_asks_the_user_and_no_password_is_needed() {
     let keyring = Keyring::keepassxc().unwrap();
     let shell = encrypted(&keyring);
-    assert_eq!(shell.json(&["encryption"])["keyring"], true);
+    let state = shell.json(&["encryption"]);
+    assert!(state["on"] == true && state["keyring"] == true, "{state}");
     let answered = |key| {
         std::thread::scope(|scope| {
             scope.spawn(|| keyring.answer(key).unwrap());

@@ -47,7 +47,7 @@ impl Keyring {
         fs::write(folder.join("settings"), "[FdoSecrets]\nEnabled=true\n")?;
         keyring.run("keepassxc-cli import -p -t 100 db.xml db.kdbx", "pw\npw\n")?;
         let daemon = "keepassxc --config settings --pw-stdin db.kdbx";
-        keyring.serve(daemon, "pw\n", "/collection/db")
+        keyring.serve(daemon, "pw\n", "/org/freedesktop/secrets/collection/db")
     }
 
     /// Waits for KeePassXC's question whether a program may read an entry, and presses a key.
@@ -85,10 +85,18 @@ impl Keyring {
     /// Starts a daemon, and waits until its default collection is open.
     fn serve(mut self, daemon: &str, password: &str, collection: &str) -> Result<Self> {
         self.children.push(self.command(daemon, password)?.spawn()?);
+        // KeePassXC names its database before it has unlocked it.
+        let locked = format!(
+            "dbus-send --print-reply --dest=org.freedesktop.secrets {collection} \
+             org.freedesktop.DBus.Properties.Get string:org.freedesktop.Secret.Collection string:Locked"
+        );
         for _ in 0..1_000 {
             if self
                 .call("ReadAlias string:default")
                 .is_ok_and(|reply| reply.contains(collection))
+                && self
+                    .run(&locked, "")
+                    .is_ok_and(|reply| reply.contains("false"))
             {
                 return Ok(self);
             }
