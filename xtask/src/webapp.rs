@@ -81,6 +81,7 @@ pub(crate) fn build() -> Result<PathBuf> {
             out.join(name),
         )?;
     }
+    fill_in_texts(&out.join("strings.js"))?;
     // Under a name that ends in .gz, some hosts would have the browser decompress it.
     succeed(
         command("gzip")
@@ -111,6 +112,25 @@ pub(crate) fn build() -> Result<PathBuf> {
     fs::write(out.join(SERVICE_WORKER), script)?;
     println!("{}  {}", write_manifest(&out)?.1, out.display());
     Ok(out)
+}
+
+/// Puts the shell's messages into its script.
+fn fill_in_texts(script: &Path) -> Result<()> {
+    let mut languages = BTreeMap::new();
+    for tag in ["en", "de", "es", "ar"] {
+        let source =
+            fs::read_to_string(run::root().join(format!("crates/webapp/locales/{tag}.ftl")))?;
+        let messages = source.lines().filter_map(|line| line.split_once(" = "));
+        languages.insert(
+            tag,
+            BTreeMap::from_iter(messages.map(|(key, text)| (key.to_owned(), text.to_owned()))),
+        );
+    }
+    let texts = format!("TEXTS = {}", serde_json::to_string_pretty(&languages)?);
+    Ok(fs::write(
+        script,
+        fs::read_to_string(script)?.replace("TEXTS = {}", &texts),
+    )?)
 }
 
 /// The bundle for a package: the one in `OURSPACE_WEBAPP`, or else a new one.

@@ -299,16 +299,30 @@ mod tests {
 
     #[test]
     fn every_locale_has_every_message() {
-        let (_, _, _, english) = LANGUAGES[0];
-        let english: BTreeSet<String> = keys(english).into_keys().collect();
-        for (tag, _, _, texts) in LANGUAGES {
-            let parsed = FluentResource::try_new(texts.to_owned());
-            assert!(parsed.is_ok(), "{tag}: {:?}", parsed.unwrap_err().1);
-            let own: BTreeSet<String> = keys(texts).into_keys().collect();
-            let missing: Vec<_> = english.difference(&own).collect();
-            assert!(missing.is_empty(), "{tag} lacks {missing:?}");
-            let surplus: Vec<_> = own.difference(&english).collect();
-            assert!(surplus.is_empty(), "only {tag} has {surplus:?}");
+        for owner in ["web", "node", "webapp"] {
+            let read = |tag| {
+                let path = format!(
+                    "{}/../{owner}/locales/{tag}.ftl",
+                    env!("CARGO_MANIFEST_DIR")
+                );
+                let texts = fs::read_to_string(path).unwrap();
+                let parsed = FluentResource::try_new(texts.clone());
+                assert!(
+                    parsed.is_ok(),
+                    "{owner}, {tag}: {:?}",
+                    parsed.unwrap_err().1
+                );
+                BTreeSet::from_iter(keys(&texts).into_keys())
+            };
+            let english = read("en");
+            for (tag, ..) in LANGUAGES {
+                let own = read(tag);
+                let different = Vec::from_iter(english.symmetric_difference(&own));
+                assert!(
+                    different.is_empty(),
+                    "{owner}: only en or {tag} has {different:?}"
+                );
+            }
         }
     }
 

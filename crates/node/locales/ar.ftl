@@ -1,0 +1,33 @@
+# The words of exported and hosted websites. Each message is one line, without variables.
+
+notes = ملاحظات
+archive = الأرشيف
+search = بحث
+tip = أرسل إكرامية
+tags = الوسوم
+follow = متابعة
+newer = الأحدث
+older = الأقدم
+replies = الردود
+minutes = د للقراءة
+empty = لا يوجد شيء بعد.
+tip_text = امسح الرمز بمحفظة إيثريوم، أو أرسل ETH أو USDC إلى هذا العنوان.
+open_wallet = افتح في محفظة
+follow_text = اشترك بأي قارئ خلاصات، أو تابع هذا العنوان في OurSpace للرد.
+signed_feed = الخلاصة الموقّعة
+about = OurSpace شبكة اجتماعية بلا خادم مركزي. يبقى حسابك ومنشوراتك على أجهزتك.
+open_app = فتح في OurSpace
+open_phone_app = فتح في تطبيق الهاتف
+install = ليس لديك بعد؟ ثبّته ثم افتح هذا الرابط مجددًا:
+ask_installer = ليس لديك بعد؟ اطلب برنامج التثبيت ممن أرسل إليك هذا الرابط.
+invites = يدعوك
+verify = التحقق من التوقيع
+report = إبلاغ
+in_reply = ردًا على منشور آخر
+file = تنزيل
+canceled = أُلغيت
+calendar = موجز التقويم
+add_to_calendar = إضافة إلى التقويم
+months = يناير فبراير مارس أبريل مايو يونيو يوليو أغسطس سبتمبر أكتوبر نوفمبر ديسمبر
+direction = rtl
+date = %d %m %y

@@ -1,0 +1,33 @@
+# The words of exported and hosted websites. Each message is one line, without variables.
+
+notes = Notizen
+archive = Archiv
+search = Suche
+tip = Trinkgeld senden
+tags = Schlagwörter
+follow = Folgen
+newer = Neuere
+older = Ältere
+replies = Antworten
+minutes = Min. Lesezeit
+empty = Hier gibt es noch nichts.
+tip_text = Scanne den Code mit einer Ethereum-Wallet oder sende ETH oder USDC an diese Adresse.
+open_wallet = In einer Wallet öffnen
+follow_text = Abonniere den Feed mit einem Feedreader oder folge dieser Adresse in OurSpace, um zu antworten.
+signed_feed = Signierter Feed
+about = OurSpace ist ein soziales Netzwerk ohne zentralen Server. Dein Konto und deine Beiträge bleiben auf deinen eigenen Geräten.
+open_app = In OurSpace öffnen
+open_phone_app = In der Smartphone-App öffnen
+install = Du hast es noch nicht? Installiere es und öffne diesen Link erneut:
+ask_installer = Du hast es noch nicht? Frag die Person, die dir den Link geschickt hat, nach dem Installationsprogramm.
+invites = lädt dich ein
+verify = Signatur prüfen
+report = Melden
+in_reply = Als Reaktion auf einen anderen Beitrag
+file = Herunterladen
+canceled = Abgesagt
+calendar = Kalender-Feed
+add_to_calendar = Zum Kalender hinzufügen
+months = Januar Februar März April Mai Juni Juli August September Oktober November Dezember
+direction = ltr
+date = %d. %m %y

@@ -1,0 +1,33 @@
+# The words of exported and hosted websites. Each message is one line, without variables.
+
+notes = Notes
+archive = Archive
+search = Search
+tip = Send a tip
+tags = Tags
+follow = Follow
+newer = Newer
+older = Older
+replies = Replies
+minutes = min read
+empty = Nothing here yet.
+tip_text = Scan the code with an Ethereum wallet, or send ETH or USDC to this address.
+open_wallet = Open in a wallet
+follow_text = Subscribe with any feed reader, or follow this address in OurSpace to reply.
+signed_feed = Signed feed
+about = OurSpace is a social network without a central server. Your account and your posts stay on your own devices.
+open_app = Open in OurSpace
+open_phone_app = Open in the phone app
+install = Don't have it yet? Install it, and open this link again:
+ask_installer = Don't have it yet? Ask the person who sent you this link for the installer.
+invites = invites you
+verify = Verify signature
+report = Report
+in_reply = In response to another post
+file = Download
+canceled = Canceled
+calendar = Calendar feed
+add_to_calendar = Add to calendar
+months = January February March April May June July August September October November December
+direction = ltr
+date = %d %m %y

@@ -1,0 +1,33 @@
+# The words of exported and hosted websites. Each message is one line, without variables.
+
+notes = Notas
+archive = Archivo
+search = Buscar
+tip = Enviar propina
+tags = Etiquetas
+follow = Seguir
+newer = Más recientes
+older = Anteriores
+replies = Respuestas
+minutes = min de lectura
+empty = Aún no hay nada.
+tip_text = Escanea el código con una cartera de Ethereum o envía ETH o USDC a esta dirección.
+open_wallet = Abrir en una cartera
+follow_text = Suscríbete con un lector de feeds o sigue esta dirección en OurSpace para responder.
+signed_feed = Feed firmado
+about = OurSpace es una red social sin servidor central. Tu cuenta y tus publicaciones se quedan en tus propios dispositivos.
+open_app = Abrir en OurSpace
+open_phone_app = Abrir en la app del móvil
+install = ¿Aún no lo tienes? Instálalo y vuelve a abrir este enlace:
+ask_installer = ¿Aún no lo tienes? Pide el instalador a quien te envió este enlace.
+invites = te invita
+verify = Verificar la firma
+report = Denunciar
+in_reply = En respuesta a otra publicación
+file = Descargar
+canceled = Cancelado
+calendar = Feed de calendario
+add_to_calendar = Añadir al calendario
+months = enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre
+direction = ltr
+date = %d de %m de %y
