@@ -197,6 +197,7 @@ pub fn response(name: &str, kind: Kind, post: Key, date: Millis) -> Changes {
 /// # Panics
 /// If the changes do not fit in a delta.
 #[must_use]
+#[expect(clippy::expect_used, reason = "test helpers fail by panicking")]
 pub fn sign_changes(
     key: &TestKey,
     epoch: u64,

@@ -1,6 +1,7 @@
 //! New posts. The audience is fixed before any file is staged, so plaintext is never staged for an
 //! encrypted post.
 
+mod options;
 mod schedule;
 mod thread;
 
@@ -12,6 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::Private;
 
+pub use self::options::PostOptions;
 use super::{Node, Wake};
 use crate::{
     communities::{

@@ -100,7 +100,7 @@ pub use self::{
 pub use crate::identity::vault::VaultState;
 #[doc(hidden)]
 pub use crate::people::events::EventError;
-pub use composer::Composer;
+pub use composer::{Composer, PostOptions};
 #[doc(hidden)]
 pub use conversation_events::{ConversationEvent, Occurrence};
 pub use conversations::{ConversationChange, MessageChange};

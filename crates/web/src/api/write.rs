@@ -5,7 +5,7 @@ use std::io::{Cursor, Read, Seek};
 use data_encoding::BASE64;
 use ourspace_node::{
     Home,
-    api::{Composer, FollowTarget, FollowsError, PostDetails},
+    api::{Composer, FollowTarget, FollowsError, PostDetails, PostOptions},
     foreign::Network,
     payments::warning::Warning,
     publishing::{
@@ -272,17 +272,18 @@ impl Targets {
 }
 
 impl Draft {
-    fn configure(&self, composer: &mut Composer<'_>, now: u64) -> Result<(), Problem> {
+    fn options(&self, now: u64) -> Result<PostOptions, Problem> {
         let poll = self
             .poll
             .as_ref()
             .map(|poll| Poll::new(&poll.options, poll.seconds, now));
-        composer.configure(poll.transpose().map_err(Problem::refused)?, self.replies)?;
-        composer.continue_with(self.thread.clone())?;
-        if self.no_card {
-            composer.omit_card();
-        }
-        Ok(composer.also(&self.also)?)
+        Ok(PostOptions {
+            also: self.also.clone(),
+            no_card: self.no_card,
+            poll: poll.transpose().map_err(Problem::refused)?,
+            replies: self.replies,
+            thread: self.thread.clone(),
+        })
     }
 
     /// Attaches the draft's files. Also returns the uploads to remove after publishing.
@@ -326,14 +327,14 @@ fn prepare(call: &ApiCall, draft: Draft) -> Result<Prepared<'_>, Problem> {
     {
         call.view(account, id)?;
     }
-    let mut composer = call
+    let composer = call
         .app
         .node
         .composer(audience, draft.targets.relation()?, now)?;
     if !composer.is_for_feed() {
         call.needs_friends()?;
     }
-    draft.configure(&mut composer, now)?;
+    let mut composer = composer.with_options::<Problem>(draft.options(now)?)?;
     let mut warnings = Vec::new();
     let (attachments, uploads) = draft.attach(home, composer.attacher(), &mut warnings)?;
     let draft = compose::Draft {

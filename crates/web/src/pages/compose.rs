@@ -11,7 +11,7 @@ use axum::{
 };
 use ourspace_node::{
     Home,
-    api::Composer,
+    api::{Composer, PostOptions},
     communities,
     foreign::{CopyPreview, Network},
     publishing::{
@@ -273,7 +273,6 @@ fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> PageResult {
         return Err(PageError::known("write-long"));
     }
     let mut composer = composer(request, form)?;
-    composer.continue_with(form.thread.clone())?;
     composer.skip_catching_up();
     let must_wait = !has_caught_up && composer.is_for_audience() && request.can_wait(form)?;
     if must_wait || form.given("at").is_some() {
@@ -337,21 +336,19 @@ fn composer<'r>(request: &'r PageRequest, form: &Form) -> Result<Composer<'r>, P
     let node = request.node();
     let community = community(form)?.map(communities::audience);
     let audience = community.as_deref().or(form.given("audience"));
-    let mut composer = node.composer(audience, relation(form)?, node.now())?;
+    let composer = node.composer(audience, relation(form)?, node.now())?;
     // The switches are hidden, but still sent, while the audience is not public.
     let is_on = |network: &Network| {
         composer.is_for_feed() && form.given(&format!("also-{}", network.key())).is_some()
     };
-    let networks: Vec<_> = Network::all().filter(is_on).collect();
-    composer.also(&networks)?;
-    composer.configure(
-        poll(form, node.now())?,
-        form.text("replies").parse().unwrap_or_default(),
-    )?;
-    if form.given("no-card").is_some() {
-        composer.omit_card();
-    }
-    Ok(composer)
+    let options = PostOptions {
+        also: Network::all().filter(is_on).collect(),
+        no_card: form.given("no-card").is_some(),
+        poll: poll(form, node.now())?,
+        replies: form.text("replies").parse().unwrap_or_default(),
+        thread: form.thread.clone(),
+    };
+    composer.with_options(options)
 }
 
 #[derive(Template)]

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 use ourspace_node::{
-    api::Node,
+    api::{Node, PostOptions},
     communities,
     foreign::Network,
     people::friends::AudienceView,
@@ -290,14 +290,16 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         _ => "already published:",
     };
     let date = date(arguments.date, context)?;
-    let mut composer =
-        node.composer(arguments.audience.as_deref(), related, date.unwrap_or(now))?;
-    composer.also(&arguments.also)?;
-    if arguments.no_card {
-        composer.omit_card();
-    }
-    let thread = &arguments.thread;
-    composer.configure(thread.poll(now)?, thread.replies.unwrap_or_default())?;
+    let options = PostOptions {
+        also: arguments.also,
+        no_card: arguments.no_card,
+        poll: arguments.thread.poll(now)?,
+        replies: arguments.thread.replies.unwrap_or_default(),
+        thread: arguments.thread.then,
+    };
+    let mut composer = node
+        .composer(arguments.audience.as_deref(), related, date.unwrap_or(now))?
+        .with_options::<Failure>(options)?;
     let mut draft = Draft {
         date,
         title: arguments.title,
@@ -305,7 +307,6 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         labels,
         ..Draft::default()
     };
-    composer.continue_with(thread.then.clone())?;
     if let Some(at) = arguments.at {
         let scheduled = composer.schedule(
             draft,
