@@ -25,12 +25,8 @@ pub(crate) const GLIBC: &str = "2.17";
 /// Builds the stripped programs, and returns their folder.
 pub(crate) fn build(target: &str) -> Result<PathBuf> {
     let mut cargo = cargo("build", target)?;
-    succeed(
-        cargo
-            .arg("--release")
-            .env("CARGO_PROFILE_RELEASE_STRIP", "true"),
-    )?;
-    Ok(run::target_dir()?.join(target).join("release"))
+    succeed(cargo.args(["--profile", "dist"]))?;
+    Ok(run::target_dir()?.join(target).join("dist"))
 }
 
 /// A cargo command for the shipped packages, with the target's tools installed.

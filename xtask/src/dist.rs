@@ -45,10 +45,16 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let out = run::target_dir()?.join("packages");
     let packages = match arguments {
         [] => {
-            let build = ["build", "--release", "--locked", "--features", "jemalloc"];
+            let build = [
+                "build",
+                "--profile=dist",
+                "--locked",
+                "--features",
+                "jemalloc",
+            ];
             succeed(run::cargo().args(build))?;
             package(
-                &run::target_dir()?.join("release"),
+                &run::target_dir()?.join("dist"),
                 Some(&webapp::for_package()?),
                 None,
                 &out,
