@@ -200,11 +200,8 @@ pub(crate) fn input(by: &str, to: (Account, ItemId), origin: u64) -> Letter {
     envelope(reply(by, to), to.0, origin)
 }
 
-pub(crate) fn envelope(
-    (record, delta): (Vec<u8>, Vec<u8>),
-    target: Account,
-    origin: u64,
-) -> Letter {
+pub(crate) fn envelope(notice: (Vec<u8>, Vec<u8>), target: Account, origin: u64) -> Letter {
+    let (record, delta) = notice;
     Letter::Mail {
         from: "a stranger".to_owned(),
         origin,
