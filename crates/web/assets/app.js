@@ -85,9 +85,13 @@ document.documentElement.classList.toggle("clipboard", Boolean(navigator.clipboa
 document.addEventListener("click", async ({ target }) => {
   const button = target.closest("[data-copy]");
   if (!button) return;
-  await navigator.clipboard.writeText(button.dataset.copy);
-  say(button.dataset.copied ?? button.dataset.copy);
+  await copy(button.dataset.copy, button.dataset.copied ?? button.dataset.copy);
 });
+export const copy = (text, done) =>
+  navigator.clipboard.writeText(text).then(
+    () => say(done),
+    () => say(said.dataset.notCopied),
+  );
 
 // The system's share sheet. Closing it rejects the promise.
 document.documentElement.classList.toggle("shares", Boolean(navigator.share));

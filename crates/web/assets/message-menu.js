@@ -1,5 +1,5 @@
 // The list of messages: local times, reactions, and the menu of each message.
-import { say, why } from "./app.js";
+import { copy, say, why } from "./app.js";
 
 export const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const chat = find(".chat");
@@ -85,7 +85,7 @@ async function act(bubble, button) {
   if (button.dataset.confirm && !confirm(`${button.dataset.confirm} ${album.length > 1 ? button.form?.dataset.album : ""}`)) return;
   if (action === "react") react(bubble, button.textContent ?? "");
   else if (action === "pick") (await import("./emoji.js")).choose(button, (emoji) => react(bubble, emoji));
-  else if (action === "copy") navigator.clipboard.writeText(text);
+  else if (action === "copy") await copy(text, "");
   else if (action === "delete") for (const id of album) await post("/delete", { id });
   else if (action === "retract") for (const id of album) await post("/change", { id, change: "delete" });
   else if (action === "forward") location.assign(`${location.pathname}/forward?ids=${album.join("+")}`);

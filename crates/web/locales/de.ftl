@@ -1810,6 +1810,7 @@ host-backup-skipped = Dein Spiegel hat keinen Platz, um einige Dateien deiner Na
 return-mirror-revoke = Wurde dein altes Gerät verloren oder gestohlen, kann es weiter in deinem Namen lesen und posten. Widerrufe es nach der Wiederherstellung in den Einstellungen unter „Geräte“.
 share = Teilen
 copied = Kopiert.
+not-copied = Der Browser hat das Kopieren nicht erlaubt. Markiere den Text und kopiere ihn selbst.
 alerts-tab = Mitteilungen
 file-heic = Dieser Browser kann das Format des Fotos nicht öffnen (HEIC oder AVIF). Nimm einen Screenshot davon oder stelle deine Kamera auf JPEG um.
 audience-public-text = Einen öffentlichen Beitrag können alle im Web lesen, und Suchmaschinen können ihn finden.

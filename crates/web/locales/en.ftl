@@ -1811,6 +1811,7 @@ host-backup-skipped = Your mirror has no room to back up some files of your mess
 return-mirror-revoke = If your old device was lost or stolen, it can still read and post as you. After the restore, revoke it under Devices in the settings.
 share = Share
 copied = Copied.
+not-copied = The browser did not allow copying. Select the text and copy it yourself.
 alerts-tab = Notifications
 file-heic = This browser can't open that photo's format (HEIC or AVIF). Use a screenshot of it, or set your camera to save JPEG.
 audience-public-text = Anyone on the web can read a public post, and search engines can list it.

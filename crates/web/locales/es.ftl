@@ -1810,6 +1810,7 @@ host-backup-skipped = Tu réplica no tiene espacio para copiar algunos archivos 
 return-mirror-revoke = Si perdiste tu dispositivo anterior o te lo robaron, aún puede leer y publicar en tu nombre. Tras restaurar, revócalo en Dispositivos, en los ajustes.
 share = Compartir
 copied = Copiado.
+not-copied = El navegador no permitió copiar. Selecciona el texto y cópialo tú.
 alerts-tab = Avisos
 file-heic = Este navegador no puede abrir el formato de esa foto (HEIC o AVIF). Usa una captura de pantalla o configura la cámara para guardar en JPEG.
 audience-public-text = Cualquiera en la web puede leer una publicación pública, y los buscadores pueden mostrarla.

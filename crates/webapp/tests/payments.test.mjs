@@ -219,7 +219,7 @@ test("a phone follows a domain and an ENS name, and shows only what it has check
   await follow("cy-1.eth");
   await bea.sees("refuses requests from browsers");
   await bea.inspect("name-unreachable");
-  await follow("Ada.Example");
+  await follow("https://Ada.Example/");
   await bea.app.locator("h1", { hasText: "Ada" }).waitFor();
   await until("the verified name", async () => {
     await bea.go(`/at/${ada.account}`);

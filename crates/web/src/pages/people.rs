@@ -14,7 +14,7 @@ use ourspace_node::{
     messages::ChatView,
     people::starter_pack::StarterPack,
 };
-use ourspace_protocol::{account::Account, feed::model::Target, link::unwrap_url};
+use ourspace_protocol::{account::Account, feed::model::Target, link::unwrap_url, name::Name};
 use serde::Deserialize;
 
 use super::{
@@ -236,7 +236,7 @@ pub(super) fn retry(request: &PageRequest, Form(sent): Form<Retry>) -> PageResul
     Ok(request.back(&format!("/at/{}", sent.account)))
 }
 
-/// The browser app can read only the websites on mirrors, and so resolves no name.
+/// The browser app can read only the websites on mirrors.
 pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
     match crate::ON_DESKTOP || !matches!(target, FollowTarget::WebFeed(_)) {
         true => Ok(()),
@@ -245,9 +245,15 @@ pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
 }
 
 /// Follows or opens the target, or searches for a name, an email address or a phone number.
-pub(super) async fn follow(request: Arc<PageRequest>, Form(sent): Form<Whom>) -> PageResult {
+pub(super) async fn follow(request: Arc<PageRequest>, Form(mut sent): Form<Whom>) -> PageResult {
     let located = Box::pin(request.node().directory().locate(&sent.whom)).await?;
     if located.is_none() {
+        // The browser app cannot read a home page, but can look up its domain.
+        if !crate::ON_DESKTOP
+            && let Ok(name) = Name::pasted(&sent.whom)
+        {
+            sent.whom = name.as_str().to_owned();
+        }
         request.node().names().prefetch(&sent.whom).await?;
     }
     find(&request, &sent, located)
