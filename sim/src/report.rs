@@ -80,7 +80,7 @@ impl Calibrated {
 }
 
 /// The simulation's results.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Reports {
     /// The tables.
     pub all: Vec<Report>,
@@ -93,10 +93,7 @@ impl Reports {
     /// # Errors
     /// If real nodes fail to start or a record fails verification.
     pub fn make(plan: Plan) -> Result<Self> {
-        let mut reports = Self {
-            all: Vec::new(),
-            missed: Vec::new(),
-        };
+        let mut reports = Self::default();
         let measured = match plan.real {
             0 => None,
             real => {
@@ -127,6 +124,14 @@ impl Reports {
         reports.lived(&lived);
         reports.all.push(cover::report());
         Ok(reports)
+    }
+
+    /// Runs only the attacks, which take far less time and memory than churn.
+    #[must_use]
+    pub fn attacks(nodes: usize) -> Self {
+        let mut reports = Self::default();
+        reports.hostile(nodes, Rules::real());
+        reports
     }
 
     /// Checks that all goals were met.

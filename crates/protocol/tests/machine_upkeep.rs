@@ -277,14 +277,24 @@ fn repeatedly_pruned_node_falls_back_to_polling() {
 }
 
 #[test]
-fn ten_times_the_absent_accounts_cause_no_more_searches() {
-    let [few, many] = [200, 2_000].map(|accounts| {
+fn five_times_the_absent_accounts_cause_about_as_many_searches() {
+    let [few, many] = [400, 2_000].map(|accounts| {
         let mut upkeep = following(accounts);
         let start = run(&mut upkeep, START + 4 * MINUTE, 0, 0);
         assert!(count(&start, is_search).min(count(&start, is_look)) >= accounts.into());
         count(&run(&mut upkeep, START + 72 * HOUR, 0, 0), is_search)
     });
-    assert!(many < 2 * few && many < 72 * 60 * 3, "{few} {many}");
+    assert!(many < few * 5 / 4 && many < 72 * 60 * 3, "{few} {many}");
+}
+
+#[test]
+fn a_hundred_absent_accounts_are_searched_for_twice_in_an_hour() {
+    let done = run(&mut following(100), START + HOUR, 0, 0);
+    // The first few follows get quick retries.
+    for number in 20..100 {
+        let search = Task::Search(account(number));
+        assert_eq!(done.iter().filter(|(_, task)| *task == search).count(), 2);
+    }
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! Runs 200 real nodes, compares the model with them, then simulates 10,000 nodes.
 //!
 //! Prints Markdown tables and fails if a goal is missed. `simulate NODES` sets the number of
-//! simulated nodes; `simulate NODES REAL` also sets the number of real ones.
+//! simulated nodes; `simulate NODES REAL` also sets the number of real ones. `simulate --attacks NODES`
+//! runs only the attacks, for a larger network.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::time::Instant;
@@ -15,7 +16,8 @@ use ourspace_sim::report::{Plan, Reports};
 static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> Result<()> {
-    let mut sizes = std::env::args().skip(1);
+    let mut sizes = std::env::args().skip(1).peekable();
+    let only_attacks = sizes.next_if_eq("--attacks").is_some();
     let mut size = |usual: usize| sizes.next().map_or(Ok(usual), |size| size.parse());
     let plan = Plan {
         nodes: size(10_000)?,
@@ -23,7 +25,10 @@ fn main() -> Result<()> {
         hours: 2,
     };
     let begin = Instant::now();
-    let reports = Reports::make(plan)?;
+    let reports = match only_attacks {
+        true => Reports::attacks(plan.nodes),
+        false => Reports::make(plan)?,
+    };
     for report in &reports.all {
         println!("{report}");
     }

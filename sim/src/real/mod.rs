@@ -20,6 +20,8 @@ use crate::{accounts::Accounts, figures::Values};
 const LOOKUPS: usize = 10 * CONCURRENCY;
 /// Concurrent lookups.
 const CONCURRENCY: usize = 6;
+/// Nodes that start with the network underestimate its size until their last early density probe.
+const WARM_UP: Duration = Duration::from_secs(160);
 /// Maximum announcement rounds. The first `SETTLING` quiet rounds build the broadcast tree, and the
 /// next `MEASURED` are measured.
 const ROUNDS: u64 = 120;
@@ -57,7 +59,8 @@ pub struct Measured {
 /// If a node fails to start or stops early.
 pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
     let mut net = Net::start(nodes, Transport::Memory(delay)).await?;
-    let response = net.rest().await?;
+    let (response, ()) = tokio::join!(net.rest(), tokio::time::sleep(WARM_UP));
+    let response = response?;
     let mut measured = Measured {
         degree: mean(&response, |one| one.peers.len()),
         routing: mean(&response, |one| one.routing),

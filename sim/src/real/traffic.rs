@@ -5,7 +5,7 @@ use std::{env, fs, path::Path, time::Duration};
 use anyhow::{Context as _, Result, bail};
 use ourspace_testkit::lab::{Lab, Nat, Weather};
 
-use super::{LOOKUPS, Measured, Net, look_up_all, net::Transport, put_all, total};
+use super::{LOOKUPS, Measured, Net, WARM_UP, look_up_all, net::Transport, put_all, total};
 
 /// The connection limit of the nodes.
 pub const FEW_CONNECTIONS: u32 = 30;
@@ -59,8 +59,7 @@ pub fn of_peer(name: &str, nodes: usize) -> Result<Traffic> {
 
 async fn lookups(nodes: usize) -> Result<Traffic> {
     let net = Net::start(nodes, Transport::Tcp(FEW_CONNECTIONS)).await?;
-    // The last of the early density probes is after two and a half minutes.
-    tokio::time::sleep(Duration::from_secs(160)).await;
+    tokio::time::sleep(WARM_UP).await;
     put_all(&net).await?;
     tokio::time::sleep(WINDOW).await;
     let start = counters(&net).await?;

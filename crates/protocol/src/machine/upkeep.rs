@@ -445,7 +445,8 @@ impl Upkeep {
             care.quick_retries -= 1;
             backoff
         } else {
-            backoff.max(shared_pause(self.absent))
+            let least = shared_pause(self.absent);
+            backoff.max(Backoff::from_millis(least, least.max(MAX_BACKOFF)).millis(steps))
         };
         let least = if first { 0 } else { pause / 2 };
         self.searches
