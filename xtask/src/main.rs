@@ -17,6 +17,7 @@ mod dist;
 mod fuzz;
 mod host;
 mod junit;
+mod mutants;
 mod nextest;
 mod peers;
 #[cfg(test)]
@@ -112,6 +113,12 @@ const TASKS: &[Task] = &[
         arguments: "TARGET [--seconds N]",
         about: "look for bytes that break a parser, guided by coverage",
         run: fuzz::run,
+    },
+    Task {
+        name: "mutants",
+        arguments: "[OPTION...]",
+        about: "check that tests notice bugs in encryption and verification, with cargo-mutants",
+        run: mutants::run,
     },
     Task {
         name: "soak",

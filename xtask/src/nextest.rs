@@ -2,7 +2,7 @@
 
 use std::{
     fs,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Command, ExitStatus},
 };
 
@@ -31,23 +31,13 @@ impl Nextest {
         if run::find("cargo-nextest").is_some() {
             return Ok(Self { built: None });
         }
-        let tools = run::cache()?.join(format!("nextest-{VERSION}"));
-        let program = tools.join("bin/cargo-nextest");
-        if !program.exists() {
-            println!(
-                "building cargo-nextest {VERSION} into {} (once, some minutes)",
-                tools.display()
-            );
-            let mut install = run::cargo();
-            install
-                .args(["install", "--quiet", "--locked", "--root"])
-                .arg(&tools)
-                .arg(format!("cargo-nextest@{VERSION}"));
-            run::succeed(&mut install)?;
-        }
-        Ok(Self {
-            built: Some(program),
-        })
+        let built = Some(run::cargo_tool("cargo-nextest", VERSION)?);
+        Ok(Self { built })
+    }
+
+    /// The folder of the cached binary, which is not on `PATH`.
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        self.built.as_deref()?.parent()
     }
 
     fn command(&self, subcommand: &str, profile: &str) -> Command {

@@ -125,6 +125,25 @@ pub(crate) fn find(program: &str) -> Option<PathBuf> {
         .find(|file| file.is_file())
 }
 
+/// Builds a program from crates.io into the cache, unless it is there, and returns its path.
+pub(crate) fn cargo_tool(name: &str, version: &str) -> Result<PathBuf> {
+    let folder = cache()?.join(format!("{name}-{version}"));
+    let program = folder.join("bin").join(name);
+    if !program.exists() {
+        println!(
+            "building {name} {version} into {} (once, some minutes)",
+            folder.display()
+        );
+        let mut install = cargo();
+        install
+            .args(["install", "--quiet", "--locked", "--root"])
+            .arg(&folder)
+            .arg(format!("{name}@{version}"));
+        succeed(&mut install)?;
+    }
+    Ok(program)
+}
+
 /// The persistent cache directory, outside the clone.
 pub(crate) fn cache() -> Result<PathBuf> {
     let named = std::env::var_os("XDG_CACHE_HOME").filter(|name| !name.is_empty());
