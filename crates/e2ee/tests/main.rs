@@ -4,14 +4,21 @@
 
 mod chat_vectors;
 mod communities;
+mod community_keys;
+mod community_limits;
+mod community_rules;
 mod community_vectors;
 mod contact_vectors;
 mod encryption_vectors;
 mod formats;
 mod judge;
+mod limits;
 mod link_vectors;
+mod links_and_files;
+mod messages;
 mod peers_hpke;
 mod private_communities;
 mod recovery_vectors;
+mod roster_rules;
 mod rosters;
 mod samples;

@@ -9,11 +9,11 @@ use ourspace_e2ee::{
 use ourspace_protocol::account::Account;
 use ourspace_testkit::random::Random;
 
-fn account(number: u64) -> Account {
+pub(crate) fn account(number: u64) -> Account {
     Account([number as u8; 20])
 }
 
-fn push(
+pub(crate) fn push(
     log: &mut Vec<SignedOperation>,
     author: Account,
     under: Option<MessageId>,

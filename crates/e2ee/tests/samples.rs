@@ -2,6 +2,7 @@
 
 use ourspace_e2ee::{
     Key, Rng,
+    chat::MessageId,
     message::{AudienceId, AudienceKey},
     post::{Post, PostId, Proof},
 };
@@ -12,6 +13,8 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{NOW, TestKey, grant, sign_grant};
 
+pub(crate) const ACCOUNT: Account = Account([1; 20]);
+pub(crate) const MESSAGE: MessageId = MessageId([2; 16]);
 pub(crate) const ID: ItemId = ItemId([7; 10]);
 
 pub(crate) struct Person {

@@ -1,0 +1,230 @@
+//! Single rules of a group's roster, each in a short history.
+
+use ourspace_e2ee::{
+    chat::MessageId,
+    group::{Audience, Held, Link, LinkTerms, Operation, Pass, Roster, SignedOperation},
+};
+
+use crate::{
+    rosters::{account, push},
+    samples::MESSAGE,
+};
+
+/// Account 0 creates the group, and adds accounts 1 to 3. Each operation is later than the last.
+struct Log(Vec<SignedOperation>);
+
+impl Log {
+    fn new() -> Self {
+        let mut log = Self(Vec::new());
+        log.sign(0, Operation::Create { salt: MESSAGE });
+        for number in 1..=3 {
+            log.sign(0, add(number, 0));
+        }
+        log
+    }
+
+    fn sign(&mut self, author: u64, operation: Operation) -> MessageId {
+        let under = self.roster().appointment(account(author));
+        let date = self.0.len() as u64;
+        push(&mut self.0, account(author), under, date, operation);
+        self.0.last().unwrap().id
+    }
+
+    fn appoint(&mut self, number: u64) -> MessageId {
+        let account = account(number);
+        self.sign(0, Operation::Appoint { account })
+    }
+
+    fn transfer(&mut self, from: u64, term: u32, to: u64) -> MessageId {
+        let (account, keep) = (account(to), Vec::new());
+        self.sign(
+            from,
+            Operation::Transfer {
+                term,
+                account,
+                keep,
+            },
+        )
+    }
+
+    fn roster(&self) -> Roster {
+        Roster::of(&self.0)
+    }
+}
+
+fn add(number: u64, round: u32) -> Operation {
+    Operation::Add {
+        members: [(account(number), round)].into(),
+        link: None,
+    }
+}
+
+fn remove(number: u64, round: u32) -> Operation {
+    let account = account(number);
+    Operation::Remove { account, round }
+}
+
+fn join(round: u32) -> Operation {
+    Operation::Join { round, pass: None }
+}
+
+fn claim() -> Operation {
+    let keep = Vec::new();
+    Operation::Claim { term: 0, keep }
+}
+
+#[test]
+fn a_setting_names_the_operation_that_gave_it() {
+    let mut log = Log::new();
+    let text = "Choir".to_owned();
+    for operation in [
+        Operation::Name { name: text.clone() },
+        Operation::Picture { webp: vec![1] },
+        Operation::Timer { seconds: 1 },
+        Operation::Description { text },
+    ] {
+        assert_eq!(log.roster().setting(&operation), None);
+        let id = log.sign(0, operation.clone());
+        assert_eq!(log.roster().setting(&operation), Some(id));
+    }
+    assert!(log.roster().picture.unwrap().1);
+    log.sign(0, Operation::Picture { webp: Vec::new() });
+    assert!(!log.roster().picture.unwrap().1);
+}
+
+#[test]
+fn the_audience_has_each_member_in_their_current_round() {
+    let mut log = Log::new();
+    log.sign(0, remove(1, 0));
+    log.sign(0, remove(2, 0));
+    log.sign(0, add(2, 1));
+    let audience = log.roster().audience();
+    assert!(!audience.is_empty() && Audience::default().is_empty());
+    let has = [(1, 0), (2, 0), (2, 1), (3, 0)]
+        .map(|(number, round)| audience.contains(account(number), round));
+    assert_eq!(has, [false, false, true, true]);
+    assert_eq!(
+        Audience::from_iter([(account(9), 258)]).0,
+        [9, 9, 9, 9, 9, 9, 9, 2]
+    );
+}
+
+#[test]
+fn the_heir_is_the_most_senior_member_who_has_joined() {
+    let mut log = Log::new();
+    assert_eq!(log.roster().heir(), Some(account(1)));
+    log.sign(2, join(0));
+    log.sign(3, join(0));
+    assert_eq!(log.roster().heir(), Some(account(2)));
+    log.appoint(3);
+    assert_eq!(log.roster().heir(), Some(account(3)));
+}
+
+#[test]
+fn a_claim_counts_only_once_the_owner_has_left() {
+    let mut log = Log::new();
+    log.appoint(2);
+    log.sign(2, remove(0, 0));
+    log.sign(3, remove(3, 0));
+    log.sign(1, claim());
+    let roster = log.roster();
+    assert!(!roster.is_ownerless() && !roster.is_claimed);
+    assert_eq!((roster.owner, roster.term()), (Some(account(0)), 0));
+    log.sign(0, remove(0, 0));
+    let roster = log.roster();
+    assert!(roster.is_claimed && !roster.is_ownerless());
+    assert_eq!((roster.owner, roster.term()), (Some(account(1)), 1));
+    assert_eq!(
+        [0, 1, 2].map(|number| roster.has_owned(account(number))),
+        [true, true, false]
+    );
+    log.sign(1, remove(1, 0));
+    assert!(log.roster().is_ownerless());
+}
+
+#[test]
+fn the_earlier_of_two_transfers_wins_and_the_other_is_a_rival() {
+    let mut log = Log::new();
+    let handover = log.transfer(0, 0, 1);
+    assert_eq!(log.roster().rival, None);
+    log.transfer(0, 0, 2);
+    let roster = log.roster();
+    assert_eq!(
+        (roster.owner, roster.rival),
+        (Some(account(1)), Some(account(2)))
+    );
+    assert!(!roster.is_claimed && roster.handovers.contains(&handover));
+    assert_eq!(roster.former_owners, [account(0)]);
+}
+
+#[test]
+fn a_dismissal_keeps_what_the_admin_has_decided() {
+    let mut log = Log::new();
+    let appointment = log.appoint(1);
+    log.appoint(2);
+    let keep = vec![log.sign(1, add(4, 0)), log.sign(1, remove(3, 0))];
+    let dismissals = log.roster().dismissals(account(1));
+    assert_eq!(dismissals, [Operation::Dismiss { appointment, keep }]);
+}
+
+#[test]
+fn operations_say_whom_they_add_or_remove() {
+    let pass = Some(Pass {
+        link: account(9),
+        signature: [0; 64],
+    });
+    let by_link = Operation::Join { round: 0, pass };
+    assert_eq!(by_link.pass(), pass);
+    let all = [add(1, 0), by_link, join(0), remove(1, 0)];
+    assert_eq!(
+        all.map(|one| one.adds_members()),
+        [true, true, false, false]
+    );
+}
+
+#[test]
+fn a_link_admits_as_many_as_its_uses_and_those_again() {
+    let link = |uses, approve| Link {
+        by: account(0),
+        date: 0,
+        terms: LinkTerms {
+            key: account(9),
+            id: [0; 32],
+            uses: Some(uses),
+            expires: 0,
+            approve,
+            mirror: None,
+        },
+        users: [account(1), account(2)].into(),
+    };
+    for (uses, approve, has_room, admits) in [
+        (1, false, false, false),
+        (2, false, false, false),
+        (3, false, true, true),
+        (3, true, true, false),
+    ] {
+        let link = link(uses, approve);
+        assert!(link.has_room(account(1)) && link.admits(account(1)));
+        assert_eq!(
+            (link.has_room(account(3)), link.admits(account(3))),
+            (has_room, admits)
+        );
+    }
+}
+
+#[test]
+fn a_have_lists_200_devices_and_450_ranges() {
+    let mut held = Held::default();
+    (0..=200).for_each(|device| held.insert(account(device), 0));
+    held.insert(account(0), 1);
+    assert_eq!(
+        [0, 199, 200].map(|device| held.next(account(device))),
+        [2, 1, 0]
+    );
+    let mut held = Held::default();
+    (0..450).for_each(|number| held.insert(account(0), 2 * number));
+    assert!(!held.contains(account(0), 1));
+    held.insert(account(1), 0);
+    assert!(held.contains(account(0), 0) && held.contains(account(0), 1));
+    assert!(!held.contains(account(0), 3));
+}
