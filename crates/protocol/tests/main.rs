@@ -28,3 +28,4 @@ mod vectors;
 mod vectors_dag;
 mod vectors_items;
 mod vectors_links;
+mod verification;
