@@ -130,8 +130,7 @@ fn a_browser_decrypts_a_push_message_as_in_rfc_8291() {
     let (secret, auth) = ([3; 32], [4; 16]);
     let public = web_push::public_key(&secret).unwrap();
     let [p256dh, encoded_auth] = [&public[..], &auth].map(|bytes| BASE64URL_NOPAD.encode(bytes));
-    let subscription =
-        json!({ "endpoint": "https://push.example/", "p256dh": p256dh, "auth": encoded_auth, "vapid": "" });
+    let subscription = json!({ "endpoint": "https://push.example/", "p256dh": p256dh, "auth": encoded_auth, "vapid": "" });
     let subscription = serde_json::from_value(subscription).unwrap();
     let mut body = web_push::encrypt(&subscription, "Hi", &mut rng()).unwrap();
     let (header, record) = body.split_at_mut(86);

@@ -48,6 +48,8 @@ pub(crate) struct Wires {
     rooms: BTreeMap<String, mpsc::Sender<Letter>>,
     threads: BTreeMap<String, Arc<ThreadSync>>,
     pub(crate) members: BTreeMap<Account, Vec<String>>,
+    /// The always-on mirrors of every node.
+    pub(crate) mirrors: Vec<String>,
     pub(crate) faults: Vec<(String, &'static str)>,
     pub(crate) thread_bytes: usize,
     /// How far the clock has been moved.
@@ -71,6 +73,12 @@ impl Mailer for Carrier {
         let others = all.into_iter().filter(|one| *one != self.name);
         let others = others.map(|peer| Member { peer, origin: 1 });
         Box::pin(std::future::ready(others.collect()))
+    }
+
+    fn mirrors(&self) -> BoxFuture<'_, Vec<Member>> {
+        let all = self.wires.lock().unwrap().mirrors.clone().into_iter();
+        let mirrors = all.map(|peer| Member { peer, origin: 1 });
+        Box::pin(std::future::ready(mirrors.collect()))
     }
 
     fn seek_members(&self, _: Account) -> BoxFuture<'_, ()> {

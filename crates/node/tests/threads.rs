@@ -8,6 +8,7 @@ use std::{
 
 use ourspace_node::{
     publishing::compose::{self, Relation},
+    sync::follows::{AccountOptions, follow},
     sync::notices::{Letter, echo, notifications, outline, thread},
 };
 use ourspace_protocol::{
@@ -213,7 +214,7 @@ async fn ten_thousand_replies_and_likes_reach_an_author_who_was_off_and_a_late_r
 async fn a_flood_over_the_quota_displaces_only_itself() {
     let (scene, author) = Scene::new();
     let friend = TestKey::named("a friend").address();
-    ourspace_node::sync::follows::follow(&author.home, NOW, friend, Default::default()).unwrap();
+    follow(&author.home, NOW, friend, Default::default()).unwrap();
     let author = start_node(author, "author", &scene.wires, None);
     let quota = POST_NOTICES + MAILBOX_STRANGERS;
     for number in 0..quota + 200 {
@@ -349,4 +350,53 @@ async fn old_replies_stay_until_they_or_their_post_are_deleted() {
         .post_notice_ids(scene.post, 0, 10)
         .unwrap();
     assert_eq!(kept, []);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_quiet_follower_asks_only_its_own_mirror() {
+    let (scene, _author) = Scene::new();
+    let [mirror, reader] = ["mirror", "reader"].map(|name| scene.follower(name));
+    let quiet = AccountOptions {
+        quiet: true,
+        ..AccountOptions::default()
+    };
+    follow(&reader.home, NOW, scene.post.0, quiet).unwrap();
+    scene.go_offline("reader");
+    scene.flood(&mirror, 0..4).await;
+    until("the replies", || scene.counts(&mirror) == [2; 2]).await;
+    scene.open(&reader).await;
+    assert_eq!(scene.wires.lock().unwrap().thread_bytes, 0);
+    scene.wires.lock().unwrap().mirrors = vec!["mirror".to_owned()];
+    scene.open(&reader).await;
+    assert_eq!(scene.counts(&reader), [2; 2]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_popular_post_silences_no_other_post_and_a_flood_of_all_is_bounded() {
+    let (scene, author) = Scene::new();
+    let others = Vec::from_iter((0..8).map(|_| {
+        (
+            scene.post.0,
+            post(&author.home, "And this?", Relation::Post),
+        )
+    }));
+    let author = start_node(author, "author", &scene.wires, None);
+    let reply = async |post: Post, count: u64| {
+        for number in 0..count {
+            let name = format!("{} {number}", post.1);
+            author.inputs.send(input(&name, post, 7)).await.unwrap();
+        }
+        let counted = || echo(&author.home.store().read().unwrap(), Account([0; 20]), post);
+        until("the replies", || counted().unwrap().replies == count).await;
+        notifications(&author.home, None, 1_000).unwrap()
+    };
+    reply(scene.post, 800).await;
+    let shown = serde_json::to_value(reply(others[0], 10).await).unwrap();
+    let is_new = |one: &&serde_json::Value| one.to_string().contains(&others[0].1.to_string());
+    assert_eq!(shown.as_array().unwrap().iter().filter(is_new).count(), 10);
+    let mut count = 0;
+    for post in &others[1..] {
+        count = reply(*post, 50).await.len();
+    }
+    assert_eq!(count, 2 * MAILBOX_STRANGERS);
 }

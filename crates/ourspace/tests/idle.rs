@@ -102,6 +102,10 @@ fn commands_report_a_suspended_node_at_once() {
             "{command:?}: {error}"
         );
     }
+    let other = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
+    assert!(ada.shell.run(&["follow", other]).err.contains("`fg`"));
+    let error = ada.shell.run(&["unfollow", other]).err;
+    assert!(error.contains("you do not follow"), "{error}");
     assert!(ada.shell.run(&["timeline"]).ok().contains("Hello"));
     assert!(start.elapsed() < Duration::from_secs(30));
     assert!(

@@ -134,6 +134,7 @@ pub(crate) enum TorCommand {
 pub(crate) enum Post {
     Members(Account, oneshot::Sender<Vec<Member>>),
     Holders(Account, Vec<String>, oneshot::Sender<Vec<Member>>),
+    Mirrors(oneshot::Sender<Vec<Member>>),
     RequestThread(PeerId, Vec<u8>, oneshot::Sender<Vec<u8>>),
     ServeThreads(mpsc::Sender<HostRequest>),
     SeekMembers(Account),

@@ -42,6 +42,11 @@ impl Mailer for Node {
         Box::pin(async { holders.await.unwrap_or_default() })
     }
 
+    fn mirrors(&self) -> BoxFuture<'_, Vec<Member>> {
+        let mirrors = self.call(|tell| Command::Post(Post::Mirrors(tell)));
+        Box::pin(async { mirrors.await.unwrap_or_default() })
+    }
+
     fn request_thread(&self, peer: String, request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
         Box::pin(async move {
             let peer = peer.parse().ok()?;

@@ -133,7 +133,7 @@ async function again(path = location.href) {
     if (!$("[name=community]") !== !$("[name=community]", page)) return location.reload();
     parts(page);
   }
-  const looks = (part) => all("[data-post]", part).map((post) => key(post) + post.dataset.state).join();
+  const looks = (part) => all("[data-post]", part).map((post) => key(post) + post.dataset.state).join() + $(".far > summary", part)?.textContent;
   for (const part of all("[data-thread]")) {
     const fresh = $(`[data-thread=${part.dataset.thread}]`, page);
     if (!fresh || looks(part) === looks(fresh)) continue;

@@ -55,6 +55,7 @@ thread-of = Thread von { $x }
 thread-root-absent = Der erste Beitrag in diesem Thread ist nicht verfügbar.
 more-answers = Weitere Antworten anzeigen
 thread-whole = Alle Antworten anzeigen
+thread-quiet = Es können Antworten fehlen, weil du dieser Person nicht öffentlich folgst.
 thread-far = { $n ->
     [one] 1 Antwort von außerhalb deines Umfelds
    *[other] { $n } Antworten von außerhalb deines Umfelds

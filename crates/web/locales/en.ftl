@@ -55,6 +55,7 @@ thread-of = Thread by { $x }
 thread-root-absent = The first post in this thread is unavailable.
 more-answers = Show more replies
 thread-whole = Show all replies
+thread-quiet = Replies may be missing, because you don't follow the author publicly.
 thread-far = { $n ->
     [one] 1 reply from outside your circle
    *[other] { $n } replies from outside your circle

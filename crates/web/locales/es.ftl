@@ -55,6 +55,7 @@ thread-of = Hilo de { $x }
 thread-root-absent = La primera publicación de este hilo no está disponible.
 more-answers = Mostrar más respuestas
 thread-whole = Mostrar todas las respuestas
+thread-quiet = Pueden faltar respuestas, porque no sigues a esta persona públicamente.
 thread-far = { $n ->
     [one] 1 respuesta de fuera de tu círculo
    *[other] { $n } respuestas de fuera de tu círculo

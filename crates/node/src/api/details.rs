@@ -111,6 +111,9 @@ pub struct ThreadDetails {
     item: Option<PostDetails>,
     /// Replies, each after its parent: accounts close to the thread's author first, then by date.
     replies: Vec<ReplyDetails>,
+    /// Whether replies are left out, because there are more than 2,000. Strangers' are left out first.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    truncated: bool,
 }
 
 /// A reply in a thread.
@@ -232,6 +235,7 @@ impl Snapshot<'_> {
             .as_ref()
             .map_or(Ok(None), |item| self.details_of(item.account, item.id))?;
         Ok(ThreadDetails {
+            truncated: self.is_thread_truncated(&thread.root)?,
             root: thread.root.clone(),
             item,
             replies,

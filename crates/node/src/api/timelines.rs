@@ -3,6 +3,7 @@
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, ItemKey, Kind, Target},
+    foreign::Network,
 };
 use ourspace_store::{Cursor, Hit, Search, SearchCursor, Timeline};
 
@@ -227,6 +228,25 @@ impl Snapshot<'_> {
         }
     }
 
+    /// Whether an account is followed quietly, so that replies to it come only from the user's other follows and mirrors.
+    #[doc(hidden)]
+    pub fn may_lack_replies(&self, account: Account) -> Result<bool, ReadError> {
+        let modes = self.reader.follow_modes()?;
+        Ok(Network::of(account).is_none()
+            && self.reader.follow(account)?.is_some_and(|one| one.quiet)
+            && !modes.shared.contains(&account)
+            && self.reader.web_feed(account)?.is_none())
+    }
+
+    /// Whether a thread has more replies than [`Snapshot::thread`] returns.
+    #[doc(hidden)]
+    pub fn is_thread_truncated(&self, root: &Target) -> Result<bool, ReadError> {
+        match *root {
+            Target::Item(account, id) => notices::is_truncated(&self.reader, (account, id)),
+            Target::Url(_) => Ok(false),
+        }
+    }
+
     /// The thread around a post. Muted, block-listed and disallowed replies are left out, except the post that
     /// was asked for.
     ///
@@ -243,7 +263,8 @@ impl Snapshot<'_> {
         };
         let mut replies = Vec::new();
         let Some(outline) = self.private_outline((account, id))? else {
-            let thread = notices::filtered_thread(&self.reader, (account, id), shown)?;
+            let is_friend = |author| self.is_friend(author);
+            let thread = notices::filtered_thread(&self.reader, (account, id), shown, is_friend)?;
             let shows_all = self.shows_all_replies(root.0, thread.replies.len())?;
             for reply in thread.replies {
                 let item = self.with_audience(reply.item)?;
@@ -251,7 +272,6 @@ impl Snapshot<'_> {
                     depth: reply.depth,
                     near: reply.near
                         || shows_all
-                        || self.is_friend(item.account)?
                         || self.is_near_foreign(item.account, &thread.root)?,
                     item,
                 });

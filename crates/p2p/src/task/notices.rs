@@ -21,6 +21,9 @@ impl Task {
                 let holders = self.thread_holders(account, &locations);
                 self.tell_members(holders, tell);
             }
+            Post::Mirrors(tell) => {
+                self.tell_members(self.hosts.mirrors.iter().copied().collect(), tell)
+            }
             Post::RequestThread(peer, request, response) => {
                 self.request_thread(peer, request, response)
             }

@@ -40,6 +40,12 @@ pub trait Mailer: Send + Sync {
         self.members(account)
     }
 
+    /// The user's always-on mirrors.
+    #[doc(hidden)]
+    fn mirrors(&self) -> BoxFuture<'_, Vec<Member>> {
+        Box::pin(async { Vec::new() })
+    }
+
     /// Sends a request of [`thread_sync`](crate::thread_sync), and returns the response.
     #[doc(hidden)]
     fn request_thread(&self, _peer: String, _request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {

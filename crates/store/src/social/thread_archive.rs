@@ -5,6 +5,7 @@
 use ourspace_protocol::{
     account::Account,
     feed::model::ItemId,
+    limits::{MAILBOX_STRANGERS, NOTICE_LIFE},
     machine::mailbox::{Entry, Key},
     message::Short,
     time::Millis,
@@ -24,6 +25,9 @@ pub(super) const HAS_POST: &str = "EXISTS (SELECT 1 FROM account JOIN post ON po
 pub(super) const ARCHIVE: &str = "standing = 6 + max(standing % 3, 1), owed = 0";
 /// SQL expression: 0 for a reply, 1 for a reaction and 2 for a retraction.
 const KIND: &str = "iif(reason IS NULL, 2, reason NOT IN ('reply', 'thread'))";
+
+/// A post with more notices than this is popular.
+const FEW_NOTICES: usize = 50;
 
 /// A notice's ID, and its position in a listing.
 type Listed = (Short, u64);
@@ -143,6 +147,23 @@ impl Writer<'_> {
             self.drop_notice(target, key)?;
         }
         Ok(post)
+    }
+
+    /// Takes one of the user's notices out of their full mailbox but leaves it a notification, if its post has few
+    /// notices. A popular post thus does not silence the others. Returns whether it did.
+    #[doc(hidden)]
+    pub fn spare_notification(&self, own: Account, key: Key) -> Result<bool, StoreError> {
+        let sql = format!(
+            "UPDATE notice SET standing = 5
+             WHERE target = ?1 AND sender = ?2 AND item = ?3 AND standing = 2 AND reason IS NOT NULL AND {HAS_POST}
+               AND NOT EXISTS (SELECT 1 FROM notice AS other
+                 WHERE target = ?1 AND about = notice.about LIMIT 1 OFFSET {FEW_NOTICES})
+               AND NOT EXISTS (SELECT 1 FROM notice AS other
+                 WHERE target = ?1 AND date > notice.date - {NOTICE_LIFE} AND standing = 5
+                 LIMIT 1 OFFSET {MAILBOX_STRANGERS} - 1)"
+        );
+        let mut spare = self.conn.prepare_cached(&sql)?;
+        Ok(spare.execute(params![own.0, key.0.0, key.1.0])? > 0)
     }
 
     /// Cuts a post's archive to `limit` notices of each kind and standing. The subnet with the most loses first, and

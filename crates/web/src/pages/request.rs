@@ -263,6 +263,10 @@ impl PageRequest {
                 Some(post) => self.app.node.fetch_replies(account, post, wait),
                 None => self.app.node.fetch_foreign(account, None, wait),
             }
+        } else if let Some(post) = post {
+            // Right after a follow, the node learns only later that the thread is large.
+            let node = &self.app.node;
+            node.fetch_native_replies(account, post, std::time::Duration::ZERO);
         }
     }
 

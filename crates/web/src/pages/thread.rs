@@ -41,6 +41,7 @@ struct Page {
     root: Option<Post>,
     article: Option<Reading>,
     may_reply: bool,
+    may_lack_replies: bool,
     /// Whether the root post was deleted, and whether it is the requested post.
     deleted: bool,
     asks_first: bool,
@@ -148,7 +149,9 @@ pub(super) fn thread(
     let mut shell = request.shell(&view, "", title(request.words, root.as_ref()))?;
     shell.typed.thread = view.audience(requested.0, requested.1)?;
     shell.typed.community = view.snapshot.community_of(requested)?;
+    let is_public = shell.typed.thread.is_none() && shell.typed.community.is_none();
     html(&Page {
+        may_lack_replies: is_public && snapshot.may_lack_replies(whose)?,
         shell,
         root,
         article: article(&view, requested)?,

@@ -13,7 +13,7 @@ use ourspace_protocol::{
     },
     limits,
     machine::{
-        mailbox::{Entry, Mailbox, Offered, Standing},
+        mailbox::{Entry, Key, Mailbox, Offered, Standing},
         rows,
     },
     message::Answer,
@@ -190,6 +190,7 @@ pub(crate) fn take(
         Standing::Stranger(handed.origin)
     };
     mailbox.takes_expired = handed.is_requested;
+    mailbox.is_own = target == own;
     let taken = put_all(writer, mailbox, &notice, standing, now)?;
     if taken.rows > 0 && sender != own {
         // The sender may not be followed here, and a notice never triggers a fetch.
@@ -289,6 +290,7 @@ pub(crate) struct OpenMailbox {
     /// The last arrival time, used to keep arrival times unique.
     last: Millis,
     takes_expired: bool,
+    is_own: bool,
     /// The posts whose archives have grown.
     grown: BTreeSet<ItemId>,
 }
@@ -300,6 +302,7 @@ impl OpenMailbox {
             mailbox: writer.mailbox(target, secret(writer)?)?,
             last: writer.last_notice(target)?.unwrap_or(0),
             takes_expired: false,
+            is_own: false,
             grown: BTreeSet::new(),
         })
     }
@@ -333,7 +336,7 @@ impl OpenMailbox {
         let overflows = match offered {
             Offered::In(out) => {
                 if let Some(out) = out.filter(|out| *out != key) {
-                    self.grown.extend(writer.archive_notice(self.target, out)?);
+                    self.evict(writer, out, true)?;
                 }
                 false
             }
@@ -372,9 +375,22 @@ impl OpenMailbox {
         if !overflows {
             return Ok((offered, true));
         }
+        Ok((offered, self.evict(writer, key, offered == Offered::Full)?))
+    }
+
+    /// Takes a stored notice out of the mailbox, and returns whether it stays with its post.
+    fn evict(
+        &mut self,
+        writer: &Writer<'_>,
+        key: Key,
+        is_recent: bool,
+    ) -> Result<bool, StoreError> {
+        if self.is_own && is_recent && writer.spare_notification(self.target, key)? {
+            return Ok(true);
+        }
         let post = writer.archive_notice(self.target, key)?;
         self.grown.extend(post);
-        Ok((offered, post.is_some()))
+        Ok(post.is_some())
     }
 }
 

@@ -22,7 +22,7 @@ pub use service::{Letter, NoticeService, ThreadSync};
 pub use thread::{
     Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
 };
-pub(crate) use thread::{filtered_thread, in_order};
+pub(crate) use thread::{filtered_thread, in_order, is_truncated};
 pub use view::{NotificationView, count_unread, item, mark_read, notifications, unread};
 pub(crate) use view::{READ, filtered, filtered_unread};
 

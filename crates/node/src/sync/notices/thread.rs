@@ -90,14 +90,20 @@ impl<E: Into<ReadError>> From<E> for ThreadError {
 /// # Errors
 /// [`ThreadError`].
 pub fn thread(home: &Home, account: Account, id: ItemId) -> Result<ThreadView, ThreadError> {
-    filtered_thread(&home.store().read()?, (account, id), |_, _| true)
+    filtered_thread(
+        &home.store().read()?,
+        (account, id),
+        |_, _| true,
+        |_| Ok(false),
+    )
 }
 
-/// A thread with only the replies that are `shown`.
+/// A thread with only the replies that are `shown`. The reader's friends count as near.
 pub(crate) fn filtered_thread(
     reader: &Reader<'_>,
     (account, id): Named,
     shown: impl Fn(Account, &ourspace_protocol::feed::model::Item) -> bool,
+    is_friend: impl Fn(Account) -> Result<bool, ReadError>,
 ) -> Result<ThreadView, ThreadError> {
     let root = first_of_thread(reader, account, id)?;
     let view = |(account, id)| {
@@ -111,7 +117,7 @@ pub(crate) fn filtered_thread(
     let mut near = HashMap::from([(root.0, true)]);
     for ((whose, _), _) in &answers {
         if !near.contains_key(whose) {
-            near.insert(*whose, reader.is_in(&circle, *whose)?);
+            near.insert(*whose, reader.is_in(&circle, *whose)? || is_friend(*whose)?);
         }
     }
     let near = |whose: Account| near.get(&whose).copied().unwrap_or(false);
@@ -130,6 +136,11 @@ pub(crate) fn filtered_thread(
         item,
         replies,
     })
+}
+
+/// Whether a thread has more replies than are read at once.
+pub(crate) fn is_truncated(reader: &Reader<'_>, root: Named) -> Result<bool, ReadError> {
+    Ok(reader.answers_below(root, MAX_REPLIES + 1)?.len() > MAX_REPLIES)
 }
 
 /// Returns the locally known structure of the thread that contains an item.

@@ -201,6 +201,8 @@ fn follow(arguments: &Arguments, context: &Context) -> Outcome {
     let options = arguments.options(&target)?;
     let node = context.read_only_node()?;
     context.signing_time()?;
+    // A node that does not respond fails the command, which must then have published nothing.
+    let connectivity = control::network(&context.home)?.connectivity;
     let followed = node.follow(&target, &options);
     let Followed {
         account,
@@ -243,10 +245,7 @@ fn follow(arguments: &Arguments, context: &Context) -> Outcome {
         node: daemon.is_some(),
         warnings,
     };
-    if let Some(note) = tor_note(
-        &target,
-        &node.tor(&control::network(&context.home)?.connectivity)?,
-    ) {
+    if let Some(note) = tor_note(&target, &node.tor(&connectivity)?) {
         text.push_str(note);
     }
     if quiet && !web {

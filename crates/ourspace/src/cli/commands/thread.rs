@@ -45,18 +45,27 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let thread = thread?;
     let replies = thread.replies.iter().map(|reply| &reply.item);
     let items: Vec<PostView> = thread.item.iter().chain(replies).cloned().collect();
-    let text = text(
-        &thread,
-        home.account()?,
-        &node.snapshot()?.author_labels(&items)?,
-    );
+    let snapshot = node.snapshot()?;
+    let (author, root) = snapshot.thread_root(account, id)?;
+    let absence = match snapshot.is_deleted(author, root)? {
+        true => "was deleted",
+        false => "is not available on this node",
+    };
+    let names = snapshot.author_labels(&items)?;
+    let mut text = text(&thread, home.account()?, &names, absence);
+    if snapshot.is_thread_truncated(&thread.root)? {
+        text.push_str("\n\nthis thread has more replies; see them with `ourspace open`");
+    } else if snapshot.may_lack_replies(author)? {
+        text.push_str("\n\nreplies may be missing, because you don't follow the author publicly");
+    }
     context
         .output
-        .answer(&node.snapshot()?.thread_details(&thread)?, text)?;
+        .answer(&snapshot.thread_details(&thread)?, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(thread: &Thread, own: Account, names: &BTreeMap<Account, String>) -> String {
+/// `absence` says why the first post is missing, if it is.
+fn text(thread: &Thread, own: Account, names: &BTreeMap<Account, String>, absence: &str) -> String {
     let who = |account: Account| match names.get(&account) {
         _ if account == own => "you".to_owned(),
         Some(name) => format::harmless(name),
@@ -64,7 +73,7 @@ fn text(thread: &Thread, own: Account, names: &BTreeMap<Account, String>) -> Str
     };
     let mut out = match &thread.item {
         Some(item) => format!("{}\n{}", who(item.account), format::item(item)),
-        None => format!("{} is not available on this node", thread.root),
+        None => format!("{} {absence}", thread.root),
     };
     for reply in &thread.replies {
         let indent = "  ".repeat(reply.depth.min(8));

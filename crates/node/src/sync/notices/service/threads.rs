@@ -47,6 +47,16 @@ const MAX_TRACKED: usize = 4_096;
 /// An account's post, or all of its posts.
 type Subject = (Account, Option<ItemId>);
 
+/// Whom to ask for the missing part of a thread.
+enum Source {
+    /// The post is not stored, or its author's mailbox has room and time for the whole thread.
+    Nobody,
+    /// The author's followers, and the nodes among these locations.
+    Swarm(Vec<String>),
+    /// For a quiet follow, whose author and followers must not learn what the user reads.
+    OwnMirrors,
+}
+
 #[derive(Default)]
 struct State {
     last_started: BTreeMap<Subject, Millis>,
@@ -198,42 +208,41 @@ impl ThreadSync {
         async move { drop(tokio::time::timeout(wait, fetch).await) }
     }
 
-    /// Asks a few peers, unless the author's mailbox has room and time for the whole thread.
     async fn fetch(self: Arc<Self>, post: Key) {
-        let locations = self
-            .blocking(move |this| this.locations_if_incomplete(post))
-            .await;
         let (account, id) = post;
-        if let Some(locations) = locations.flatten() {
-            let holders = self.mailer.holders(account, locations).await;
-            if holders.is_empty() || !self.start((account, Some(id)), FETCH_INTERVAL) {
-                return;
-            }
-            let subject = (account, Some(id));
-            // Each takes its turn when it has answered, so one that is offline holds up nobody.
-            let turn = tokio::sync::Mutex::new(());
-            let pulls = holders
-                .iter()
-                .take(FEW_PEERS)
-                .map(|peer| self.pull(peer, subject, 0, &turn));
-            futures::future::join_all(pulls).await;
+        let holders = match self.blocking(move |this| this.source(post)).await {
+            None | Some(Source::Nobody) => return,
+            Some(Source::Swarm(locations)) => self.mailer.holders(account, locations).await,
+            Some(Source::OwnMirrors) => self.mailer.mirrors().await,
+        };
+        let subject = (account, Some(id));
+        if holders.is_empty() || !self.start(subject, FETCH_INTERVAL) {
+            return;
         }
+        // Each takes its turn when it has answered, so one that is offline holds up nobody.
+        let turn = tokio::sync::Mutex::new(());
+        let pulls = holders
+            .iter()
+            .take(FEW_PEERS)
+            .map(|peer| self.pull(peer, subject, 0, &turn));
+        futures::future::join_all(pulls).await;
     }
 
-    fn locations_if_incomplete(&self, post: Key) -> Result<Option<Vec<String>>, ReadError> {
+    fn source(&self, post: Key) -> Result<Source, ReadError> {
         let reader = self.home.store().read()?;
         let (account, id) = post;
         let Some(item) = reader.item(account, id)? else {
-            return Ok(None);
+            return Ok(Source::Nobody);
         };
-        let is_incomplete =
-            item.date < self.oldest_in_mailbox() || self.is_crowded(&reader, account)?;
+        if !self.serves(&reader, account)? {
+            return Ok(Source::OwnMirrors);
+        }
+        if item.date >= self.oldest_in_mailbox() && !self.is_crowded(&reader, account)? {
+            return Ok(Source::Nobody);
+        }
         let heads = reader.heads(account)?;
         let locations = heads.newest().map(|head| head.record().locations.clone());
-        Ok(
-            (is_incomplete && self.serves(&reader, account)?)
-                .then(|| locations.unwrap_or_default()),
-        )
+        Ok(Source::Swarm(locations.unwrap_or_default()))
     }
 
     /// Has an account's own node or mirror collect from a peer that it has met, or else from those that are connected.
