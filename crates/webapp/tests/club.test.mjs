@@ -292,3 +292,33 @@ test("Firefox joins, posts and receives", async (t) => {
   await page.reload();
   await sees("From Firefox");
 });
+
+test("a newcomer reads a post's replies while its author is away, and their count stays true", async (t) => {
+  const { mirror, ada, invite } = await club(t);
+  const { id } = await ada.run("post", "What do you think?");
+  const link = await invite();
+  const cy = new Computer(t);
+  await cy.run("init", "--yes");
+  await cy.start();
+  await cy.run("host", "add", (await mirror.run("host", "pair")).code);
+  await cy.run("follow", ada.account);
+  await cy.sees("What do you think?", "timeline");
+  const reply = (number) => cy.run("post", `Reply ${number}`, "--reply-to", `ourspace:${ada.account}/${id}`);
+  // A friend's thread is folded above 100 replies.
+  for (let number = 1; number <= 101; number++) await reply(number);
+  await ada.sees("Reply 101", "thread", id);
+  await ada.stop();
+
+  const bea = await new Phone(t).join(link, "Bea");
+  await bea.sees("What do you think?");
+  await bea.go(`/at/${ada.account}/${id}`);
+  await bea.sees("101 replies from outside");
+  await bea.sees("Replies may be missing");
+  await bea.inspect("thread-quiet");
+  await bea.go(`/at/${ada.account}`);
+  await bea.app.getByRole("button", { name: "Follow publicly" }).click();
+  await bea.go(`/at/${ada.account}/${id}`);
+  await bea.sees("101 replies from outside");
+  await reply(102);
+  await bea.sees("102 replies from outside");
+});
