@@ -61,6 +61,8 @@ class Kubo:
     def __init__(self, repo: Path, port: int, connections: int, stack: ExitStack) -> None:
         program = os.environ["OURSPACE_KUBO"]
         env = {**os.environ, "IPFS_PATH": str(repo), "IPFS_TELEMETRY": "off", "GOMAXPROCS": "1"}
+        # With one port for both directions, two nodes that dial each other at once both fail.
+        env["LIBP2P_TCP_REUSEPORT"] = "false"
         subprocess.run([program, "init", "--empty-repo"], env=env, check=True, capture_output=True)
         config = json.loads((repo / "config").read_text())
         self.socket = repo / "api.sock"

@@ -53,7 +53,8 @@ fn each_type_has_keys_exactly_where_it_must() {
     };
     let name = "Choir".to_owned();
     let presence = Presence::Shown;
-    let (key, slots) = (MESSAGE, Vec::new());
+    let key = MESSAGE;
+    let slots = Vec::new();
     // Without and with keys, in a public community and in a private one.
     for (body, expected) in [
         (Body::Setting {}, [false, false, false, true]),
@@ -128,7 +129,8 @@ fn a_newcomer_learns_the_keys_that_their_successors_wrap() {
     let second = rotate(&mut log, &mut other, &[lost]);
     let third = rotate(&mut log, &mut other, &[second]);
     share(&mut log, &other, third, &secret);
-    let (graph, secrets) = (graph(&log), [secret]);
+    let graph = graph(&log);
+    let secrets = [secret];
     let mut newcomer = Keyring::default();
     assert!(newcomer.learn(&graph, &Key([0; 32]), &secrets).is_empty());
     assert_eq!(

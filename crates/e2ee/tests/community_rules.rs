@@ -121,7 +121,8 @@ fn dismissal(appointment: MessageId) -> Body {
 #[test]
 fn each_setting_takes_effect() {
     let mut log = Log::new(None);
-    let (link, url) = (log.account(5), "https://club.example/join#a".to_owned());
+    let link = log.account(5);
+    let url = "https://club.example/join#a".to_owned();
     let chats = vec![ChatLink {
         name: "Altos".to_owned(),
         link: url.clone(),
@@ -169,7 +170,8 @@ fn entries_of_another_community_count_for_nothing() {
 #[test]
 fn an_entry_names_the_post_that_it_holds_or_erases() {
     let log = Log::new(None);
-    let (own, account) = (log.account(1), log.account(2));
+    let own = log.account(1);
+    let account = log.account(2);
     let sealed = Body::SealedItem(post().header().unwrap());
     for (body, author, is_state) in [
         (post(), Some(own), false),
@@ -308,7 +310,8 @@ fn the_list_has_moderators_and_those_who_show_themselves_or_a_post() {
     assert_eq!(listed(&log), [0, 2, 3]);
     log.add(3, member(Presence::Left));
     log.add(0, log.ban(2));
-    let (mode, from) = (Posting::Approved, 0);
+    let mode = Posting::Approved;
+    let from = 0;
     log.add(0, Body::Posting { mode, from });
     let item = Box::new(Item::new(ItemId([1; 10]), NOW, "Held"));
     log.add(1, Body::Item { item });

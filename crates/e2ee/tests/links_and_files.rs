@@ -127,7 +127,8 @@ fn hkdf<const N: usize>(salt: &[u8], secret: &[u8], info: &[u8]) -> [u8; N] {
 
 #[test]
 fn a_browser_decrypts_a_push_message_as_in_rfc_8291() {
-    let (secret, auth) = ([3; 32], [4; 16]);
+    let secret = [3; 32];
+    let auth = [4; 16];
     let public = web_push::public_key(&secret).unwrap();
     let [p256dh, encoded_auth] = [&public[..], &auth].map(|bytes| BASE64URL_NOPAD.encode(bytes));
     let subscription = json!({ "endpoint": "https://push.example/", "p256dh": p256dh, "auth": encoded_auth, "vapid": "" });
@@ -135,7 +136,8 @@ fn a_browser_decrypts_a_push_message_as_in_rfc_8291() {
     let mut body = web_push::encrypt(&subscription, "Hi", &mut rng()).unwrap();
     let (header, record) = body.split_at_mut(86);
     assert_eq!(header[16..21], [0, 0, 16, 0, 65]);
-    let (salt, sender) = (&header[..16], &header[21..]);
+    let salt = &header[..16];
+    let sender = &header[21..];
     let info = [b"WebPush: info\0", &public[..], sender].concat();
     let material: [u8; 32] = agreement::agree(
         &PrivateKey::from_private_key(&ECDH_P256, &secret).unwrap(),

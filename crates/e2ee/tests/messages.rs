@@ -54,7 +54,8 @@ fn seal(pairs: &[Key], hints: &[Key]) -> Vec<u8> {
 
 #[test]
 fn a_hint_is_found_but_opens_nothing() {
-    let (pairs, hints) = (keys(0..10), keys(10..17));
+    let pairs = keys(0..10);
+    let hints = keys(10..17);
     let payload = seal(&pairs, &hints);
     assert_eq!(payload[17..19], [0, 64]);
     assert_eq!(envelope::salt(&payload).unwrap(), &payload[1..17]);

@@ -36,7 +36,8 @@ impl Log {
     }
 
     fn transfer(&mut self, from: u64, term: u32, to: u64) -> MessageId {
-        let (account, keep) = (account(to), Vec::new());
+        let account = account(to);
+        let keep = Vec::new();
         self.sign(
             from,
             Operation::Transfer {

@@ -16,9 +16,9 @@ fn main() -> Result<()> {
     let title = format!("A lookup among {nodes} nodes with {FEW_CONNECTIONS} connections each");
     let mut report = Report::new(&title, &["requests", "dials", "kB"]);
     for (name, cost) in [
-        ("OurSpace", traffic::measure(nodes)?),
         ("Kubo, IPNS", traffic::of_peer("kubo", nodes)?),
         ("libtorrent, BEP 44", traffic::of_peer("libtorrent", nodes)?),
+        ("OurSpace", traffic::measure(nodes)?),
     ] {
         report.line(
             name,

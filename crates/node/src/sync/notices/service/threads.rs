@@ -47,7 +47,7 @@ const MAX_TRACKED: usize = 4_096;
 /// An account's post, or all of its posts.
 type Subject = (Account, Option<ItemId>);
 
-/// Whom to ask for the missing part of a thread.
+/// The peers to ask for the missing part of a thread.
 enum Source {
     /// The post is not stored, or its author's mailbox has room and time for the whole thread.
     Nobody,
