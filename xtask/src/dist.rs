@@ -141,7 +141,7 @@ pub(crate) fn package(
             command("cp")
                 .arg("-R")
                 .arg(app)
-                .arg(prefix.join("share/ourspace/webapp")),
+                .arg(prefix.join("share/ourspace-webapp")),
         )?;
     }
     normalize_modes(&prefix)?;

@@ -21,8 +21,8 @@ fn both_packages_run_outside_the_checkout() {
         diff -r tar deb/usr; dpkg-deb -f *.deb Depends; cd tar
         desktop-file-validate share/applications/ourspace.desktop
         bash -n share/bash-completion/completions/ourspace; test -x bin/git-remote-gittorrent
-        test -f share/ourspace/webapp/index.html; gzip -cd share/man/man1/ourspace.1.gz
-        export OURSPACE_HOME=$PWD/home OURSPACE_PASSWORD=test OURSPACE_LOCAL=1
+        test -f share/ourspace-webapp/index.html; gzip -cd share/man/man1/ourspace.1.gz
+        export XDG_DATA_HOME=$PWD/share OURSPACE_PASSWORD=test OURSPACE_LOCAL=1
         bin/ourspace init --yes >/dev/null; bin/ourspace post Packaged; bin/ourspace timeline";
     let said = output(command("sh").args(["-ec", script]).current_dir(&folder)).unwrap();
     for expected in ["libc6 (>= ", ".SH SYNOPSIS", "Packaged"] {

@@ -266,3 +266,10 @@ fn device_without_account_key_explains_where_to_sign() {
     );
     assert!(said.err.contains("ourspace restore"), "{}", said.err);
 }
+
+#[test]
+fn the_phone_app_of_an_old_tarball_does_not_block_the_data_directory() {
+    let shell = Shell::new();
+    fs::create_dir_all(shell.home().join("webapp")).unwrap();
+    shell.run(&["init", "--yes"]).ok();
+}

@@ -54,8 +54,8 @@ pub fn place(path: &Path) -> Result<Place, InitError> {
         match entry.file_name().to_str() {
             Some(DATABASE) => place = Place::Begun,
             // `lock` remains if setup was killed before creating the database. `lost+found` is at
-            // the root of a dedicated file system.
-            Some("lock" | "lost+found") => {}
+            // the root of a dedicated file system. The tarball of 0.4.0 puts `webapp` in the default directory.
+            Some("lock" | "lost+found" | "webapp") => {}
             _ => other = true,
         }
     }
