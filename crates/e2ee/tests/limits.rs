@@ -127,7 +127,7 @@ fn content(body: &Value, context: &Value) -> Result<Content, Invalid> {
     Content::parse(json.to_string().as_bytes(), ACCOUNT)
 }
 
-fn is_operation(operation: Value) -> bool {
+fn is_operation(operation: &Value) -> bool {
     content(&json!({ "operation": operation }), &Value::Null).is_ok()
 }
 
@@ -135,19 +135,19 @@ fn is_operation(operation: Value) -> bool {
 fn limits_of_a_group_operation() {
     assert_limit(50, |count| {
         let members = (0..count).map(|at| (Account([at as u8; 20]).to_string(), json!(0)));
-        is_operation(json!({ "type": "add", "members": Value::from_iter(members) }))
+        is_operation(&json!({ "type": "add", "members": Value::from_iter(members) }))
     });
     assert_limit(160, |bytes| {
-        is_operation(json!({ "type": "name", "name": text(bytes) }))
+        is_operation(&json!({ "type": "name", "name": text(bytes) }))
     });
     assert_limit(2_000, |bytes| {
-        is_operation(json!({ "type": "description", "text": text(bytes) }))
+        is_operation(&json!({ "type": "description", "text": text(bytes) }))
     });
     assert_limit(12_000, |bytes| {
-        is_operation(json!({ "type": "picture", "webp": base64(bytes) }))
+        is_operation(&json!({ "type": "picture", "webp": base64(bytes) }))
     });
     assert_limit(FOUR_WEEKS, |seconds| {
-        is_operation(json!({ "type": "timer", "seconds": seconds }))
+        is_operation(&json!({ "type": "timer", "seconds": seconds }))
     });
 }
 
@@ -228,6 +228,9 @@ fn limits_of_key_statements() {
     });
 }
 
+/// Whether a block is well-formed.
+type Read = fn(&[u8]) -> bool;
+
 #[test]
 fn a_block_has_1_to_32_whole_entries() {
     let public = device::public_key(&Key([1; 32])).unwrap();
@@ -240,7 +243,7 @@ fn a_block_has_1_to_32_whole_entries() {
         let to = vec![(&shares[0], ACCOUNT, public.clone()); count as usize];
         share::seal(&to, &mut rng()).is_ok()
     });
-    let readers: [(u8, u64, fn(&[u8]) -> bool); 3] = [
+    let readers: [(u8, u64, Read); 3] = [
         (2, 1_168, |block| {
             pair::open(block, ACCOUNT, ACCOUNT, &[]).is_ok()
         }),
@@ -295,9 +298,9 @@ fn limits_of_an_envelope() {
 fn a_post_has_at_most_40_kib() {
     let keys = [audience_key(ACCOUNT, 1)];
     let post = |bytes: u64| {
-        let mut post = plain(Item::new(ID, NOW, &"\"".repeat(15_000)));
+        let mut post = plain(Item::new(ID, NOW, "\"".repeat(15_000)));
         let missing = bytes - post.size() as u64;
-        post = plain(Item::new(ID, NOW, &("\"".repeat(15_000) + &text(missing))));
+        post = plain(Item::new(ID, NOW, "\"".repeat(15_000) + &text(missing)));
         assert_eq!(serde_json::to_vec(&post).unwrap().len() as u64, bytes);
         post
     };

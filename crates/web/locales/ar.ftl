@@ -412,7 +412,7 @@ folder-stop = إيقاف التحديث
 folder-kept = يُحدَّث هذا المجلد بعد كل تغيير:
 folder-problem = فشل آخر تحديث.
 moving-in = استيراد منشورات
-moving-in-text = استورد أرشيفك من X أو Bluesky أو Mastodon أو Instagram أو Facebook أو Substack أو Ghost، أو ملف ZIP لمنشورات Markdown، أو خلاصة ويب، أو تصدير OurSpace، أو اشتراكاتك (OPML أو CSV من Mastodon). يتم تخطي المكرر.
+moving-in-text = استورد أرشيفك من X أو Bluesky أو Mastodon أو Instagram أو Facebook أو WordPress أو Blogger أو Substack أو Ghost، أو ملف ZIP لمنشورات Markdown، أو خلاصة ويب، أو تصدير OurSpace، أو اشتراكاتك (OPML أو CSV من Mastodon). يتم تخطي المكرر.
 moving-profile = استيراد الاسم المعروض وصورة الملف الشخصي والنبذة أيضًا
 moving-taken = { $n ->
     [zero] لم يُستورد أي منشور.

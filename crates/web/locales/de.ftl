@@ -384,7 +384,7 @@ folder-stop = Aktualisierung beenden
 folder-kept = Dieser Ordner wird nach jeder Änderung aktualisiert:
 folder-problem = Die letzte Aktualisierung ist fehlgeschlagen.
 moving-in = Beiträge importieren
-moving-in-text = Importiere dein Archiv von X, Bluesky, Mastodon, Instagram, Facebook, Substack oder Ghost, eine ZIP-Datei mit Markdown-Beiträgen, einen Web-Feed, einen OurSpace-Export oder deine Abos (OPML, Mastodon-CSV). Duplikate werden übersprungen.
+moving-in-text = Importiere dein Archiv von X, Bluesky, Mastodon, Instagram, Facebook, WordPress, Blogger, Substack oder Ghost, eine ZIP-Datei mit Markdown-Beiträgen, einen Web-Feed, einen OurSpace-Export oder deine Abos (OPML, Mastodon-CSV). Duplikate werden übersprungen.
 moving-profile = Auch Anzeigename, Profilbild und „Über mich“ importieren
 moving-taken = { $n ->
     [one] 1 Beitrag importiert.

@@ -384,7 +384,7 @@ folder-stop = Stop updating
 folder-kept = This folder is updated after each change:
 folder-problem = The last update failed.
 moving-in = Import posts
-moving-in-text = Import your archive from X, Bluesky, Mastodon, Instagram, Facebook, Substack or Ghost, a ZIP file of Markdown posts, a web feed, an OurSpace export, or your subscriptions (OPML, Mastodon CSV). Duplicates are skipped.
+moving-in-text = Import your archive from X, Bluesky, Mastodon, Instagram, Facebook, WordPress, Blogger, Substack or Ghost, a ZIP file of Markdown posts, a web feed, an OurSpace export, or your subscriptions (OPML, Mastodon CSV). Duplicates are skipped.
 moving-profile = Also import display name, profile image and bio
 moving-taken = { $n ->
     [one] Imported 1 post.

@@ -384,7 +384,7 @@ folder-stop = Dejar de actualizar
 folder-kept = Esta carpeta se actualiza tras cada cambio:
 folder-problem = La última actualización falló.
 moving-in = Importar publicaciones
-moving-in-text = Importa tu archivo de X, Bluesky, Mastodon, Instagram, Facebook, Substack o Ghost, un ZIP de publicaciones en Markdown, un feed web, una exportación de OurSpace o tus suscripciones (OPML, CSV de Mastodon). Los duplicados se omiten.
+moving-in-text = Importa tu archivo de X, Bluesky, Mastodon, Instagram, Facebook, WordPress, Blogger, Substack o Ghost, un ZIP de publicaciones en Markdown, un feed web, una exportación de OurSpace o tus suscripciones (OPML, CSV de Mastodon). Los duplicados se omiten.
 moving-profile = Importar también el nombre, la imagen de perfil y la biografía
 moving-taken = { $n ->
     [one] Se ha importado 1 publicación.
