@@ -269,7 +269,7 @@ fn device_without_account_key_explains_where_to_sign() {
 
 #[test]
 fn the_phone_app_of_an_old_tarball_does_not_block_the_data_directory() {
-    let shell = Shell::new();
+    let shell = Shell::empty();
     fs::create_dir_all(shell.home().join("webapp")).unwrap();
     shell.run(&["init", "--yes"]).ok();
 }
