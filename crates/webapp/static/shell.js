@@ -115,11 +115,11 @@ async function start() {
   if (problem) throw { problem };
   let path = takeAlertPage();
   await discardPreview().catch(() => {});
-  const isReturning = sessionStorage.getItem(IS_RETURNING);
+  let isReturning = Boolean(sessionStorage.getItem(IS_RETURNING));
   sessionStorage.removeItem(IS_RETURNING);
   if (!hasAccount && !isReturning) {
     resumeJoin();
-    await openShortLink();
+    isReturning = await openShortLink();
     await checkBrowser();
   }
   navigator.serviceWorker.onmessage = (event) => (event.data.open ? (location.hash = event.data.open) : forward(event));

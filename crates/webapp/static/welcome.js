@@ -38,13 +38,19 @@ export function resumeJoin() {
   if (link && !location.hash) history.replaceState(null, "", `${FOLDER}#${link}`);
 }
 
-/** Fetches the long form of a short link, or says why that link admits nobody. */
+/**
+ * Fetches the long form of a short link, or says why that link admits nobody.
+ * Returns true if the user chooses to restore an account instead.
+ */
 export async function openShortLink() {
   for (let problem; (problem = await expand());) {
-    const choice = await show(text(problem), problem === "unreachable" || problem === "groupFull" ? ["retry", "skip"] : ["skip"]);
+    const choice = await show(text(problem), [problem === "unreachable" || problem === "groupFull" ? "retry" : "returns", "skip"]);
     showProgress(text("loading"));
-    if (choice === "skip") return void takeLink();
+    if (choice === "retry") continue;
+    takeLink();
+    return choice === "returns";
   }
+  return false;
 }
 
 /** Shows who invites, and warns before an account is created in storage that will not last. */
@@ -160,9 +166,10 @@ export async function welcome(running, onAccount) {
   let isInvited = hasGuestCode(link) && (isOperator || Boolean(inviter(link)));
   await checkClock();
   const flaw = isInvited && ((await isCut(link)) ? "incomplete" : !isOperator && hasExpired(link) && "expired");
+  let isReturning = false;
   if (flaw) {
     localStorage.removeItem(UNFINISHED_JOIN);
-    await show(text(flaw), ["skip"]);
+    isReturning = (await show(text(flaw), ["returns", "skip"])) === "returns";
     takeLink();
     isInvited = false;
   }
@@ -180,6 +187,6 @@ export async function welcome(running, onAccount) {
     takeLink();
     return path;
   }
-  if (isInvited) return "/return";
+  if (isInvited || isReturning) return "/return";
   return link.startsWith(DEVICE_LINK) ? `/join/link?${new URLSearchParams({ link })}` : "/";
 }

@@ -19,6 +19,8 @@ test("an expired invitation and a wrong clock are told apart before there is an 
   const bea = new Phone(t);
   await bea.open(await invite());
   await bea.page.getByText("has expired").waitFor();
+  await bea.page.getByRole("button", { name: "I have an account" }).click();
+  await bea.app.locator('[action$="/return/file"]').waitFor({ state: "attached" });
   await bea.page.addInitScript(`globalThis.trueNow = Date.now; if (top === self) Date.now = () => trueNow() + ${30 * DAY}`);
   await bea.open(link);
   await bea.page.getByText("clock is wrong").waitFor();

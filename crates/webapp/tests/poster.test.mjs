@@ -149,6 +149,8 @@ test("a club joins by one link and talks while its organizer is off", async (t) 
   const late = new Phone(t);
   await late.open(link);
   await late.page.getByText("This link was revoked").waitFor();
+  await late.page.getByRole("button", { name: "I have an account" }).click();
+  await late.app.locator('[action$="/return/file"]').waitFor({ state: "attached" });
 });
 
 test("a phone waits for approval, and then finds people by name, handle and page", async (t) => {
