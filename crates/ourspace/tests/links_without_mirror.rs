@@ -50,6 +50,12 @@ fn a_friend_who_needs_approval_is_told_so() {
     until("the approval", || {
         open(&bea, "show", &new["url"])["state"] == "accepted"
     });
+    let another = ada.shell.run(&["invite", "create", "--approve"]);
+    assert!(
+        another.err.contains("waits for approval"),
+        "{}",
+        another.err
+    );
 }
 
 #[test]

@@ -337,6 +337,11 @@ fn create(
         "{who}, until {}. {scope}",
         local_date(&new.expires)
     ));
+    if options.approve {
+        context.output.say(
+            "Each person waits for approval: see `ourspace invite list` and `ourspace invite approve`.",
+        );
+    }
     if !new.on_mirror && places.is_some() {
         context.output.say(
             "warning: your mirror does not have it yet, so this is the long form. Keep your node running; `ourspace invite list` then shows the short one.",

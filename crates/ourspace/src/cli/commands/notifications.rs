@@ -107,7 +107,7 @@ fn text(
         "recovered" => "was recovered with its successor phrase (see `ourspace moves`)",
         "new_device" => "has a new device (see `ourspace device list`)",
         "friends_restored" => {
-            "has its friend list back; check it for anyone you had removed (`ourspace friend list`)"
+            "was restored with its friends; check for anyone you had removed (`ourspace friend list`)"
         }
         "community_post" => "posted in a community",
         "event_going" => "is going to your event",
