@@ -12,7 +12,7 @@ use ourspace_protocol::{account::Account, feed::model::Item, time::MAX_MILLIS};
 use ourspace_testkit::signing::{NOW, TestKey};
 use serde_json::{Value, json};
 
-use crate::samples::{ACCOUNT, ID, MESSAGE, audience_key, person, plain, rng};
+use crate::samples::{ACCOUNT, ID, MESSAGE, audience_key, person, plain, reply, rng};
 
 pub(crate) const CID: &str = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
 const FOUR_WEEKS: u64 = 2_419_200;
@@ -308,6 +308,41 @@ fn a_post_has_at_most_40_kib() {
         let sealed = post(bytes).seal((ACCOUNT, ID), (NOW, NOW), [&keys[0].key; 2], &mut rng());
         sealed.is_ok_and(|item| post::open(ACCOUNT, &item, &keys).is_ok())
     });
+}
+
+#[test]
+fn a_reply_is_signed_until_its_grant_expires() {
+    let bea = person("Bea");
+    let keys = [audience_key(ACCOUNT, 1)];
+    assert_limit(bea.grant.grant.expires_at, |date| {
+        let mut item = reply(&bea, (ACCOUNT, ID)).item;
+        item.date = date;
+        let proof = post::Proof::sign(&item, String::new(), &bea.grant, &bea.device).unwrap();
+        let carrier = (bea.account, item.id);
+        let mut signed = plain(item);
+        signed.proof = Some(proof);
+        let sealed = signed.seal(carrier, (date, date), [&keys[0].key; 2], &mut rng());
+        post::open(bea.account, &sealed.unwrap(), &keys).is_ok()
+    });
+}
+
+#[test]
+fn a_reader_tries_at_most_four_entries_of_a_reordered_block() {
+    let people = Vec::from_iter((0..8).map(|at| person(&at.to_string())));
+    let to = Vec::from_iter(people.iter().map(|one| {
+        let public = device::public_key(&one.secret).unwrap();
+        (one.account, public, Key([3; 32]))
+    }));
+    let mut block = prekey::seal_pairs(ACCOUNT, &to, &mut rng()).unwrap();
+    let entry_bytes = (block.len() - 1) / people.len();
+    let reader = &people[0];
+    let mut found = 0;
+    for _ in &people {
+        let keys = prekey::open_pairs(&block, ACCOUNT, reader.account, &reader.secret);
+        found += keys.unwrap().len();
+        block[1..].rotate_left(entry_bytes);
+    }
+    assert!((1..=4).contains(&found), "{found}");
 }
 
 #[test]

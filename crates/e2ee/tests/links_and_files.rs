@@ -18,7 +18,7 @@ use ourspace_e2ee::{
     share::{self, Share},
     web_push,
 };
-use ourspace_protocol::{carrier::Carrier, feed::model::Item, link::Link};
+use ourspace_protocol::{carrier::Carrier, feed::model::Item, hash::sha256, link::Link};
 use ourspace_testkit::signing::NOW;
 use serde_json::json;
 use sha2::Sha256;
@@ -59,6 +59,20 @@ fn an_invitation_in_pieces_is_found_up_to_2_048_bytes() {
         Invitation::find(&format!("{start}\n{end}{}", ".".repeat(bytes - link.len())))
     };
     assert_eq!((find(2_048), find(2_049)), (Some(invitation.clone()), None));
+}
+
+#[test]
+fn an_invitation_with_part_of_a_group_id_is_refused() {
+    let account = Link::new(ACCOUNT, [""; 0]).to_string();
+    let find = |group: &[u8]| {
+        let ticket = [1; 24];
+        let payload = [&ticket[..], b"\x03Ada", group].concat();
+        let sum = sha256(&[account.as_bytes(), &payload].concat());
+        let token = BASE64URL_NOPAD.encode(&[&payload, &sum[..4]].concat());
+        Invitation::find(&format!("{account}?invite={token}"))
+    };
+    assert_eq!(find(&[]).unwrap().name, "Ada");
+    assert_eq!(find(&[7; 8]), None);
 }
 
 #[test]
