@@ -73,7 +73,7 @@ fn one_account_claims_a_mirror_and_administers_it_without_a_shell() {
     let link = operator_link(&mirror, &["--replace"]);
     refuses(
         &ada.shell,
-        &["host", "remove", &bea.account],
+        &["host", "quota", &bea.account, "1GB"],
         "not a mirror",
     );
     bea.shell.run(&["invite", "accept", &link]).ok();
