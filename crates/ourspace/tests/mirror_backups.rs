@@ -252,7 +252,9 @@ fn three_devices_keep_their_backups_and_leaving_does_not_drop_the_one_with_messa
         other.shell.run(&["host", "backup"]).ok();
         other
     });
-    assert_eq!(folder(&mirror, &ada).read_dir().unwrap().count(), 3);
+    let entries = folder(&mirror, &ada).read_dir().unwrap();
+    let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    assert_eq!(names.filter(|name| name.starts_with("0x")).count(), 3);
     assert!(folder(&mirror, &ada).join(device(&ada.shell)).exists());
     ada.shell
         .run(&["host", "remove", text(&status(&ada)["hosts"][0]["id"])])
