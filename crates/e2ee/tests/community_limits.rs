@@ -1,11 +1,13 @@
 //! The limits and forms of a community's entries.
 
 use ourspace_e2ee::{
+    Key,
     community::{Body, Content, Entry, ItemHeader, parse_plaintext},
     group::GroupId,
 };
 use ourspace_protocol::{
-    feed::model::{Item, Kind},
+    dag::{Cid, Codec},
+    feed::model::{Attachment, File, Item, Kind},
     host::MAX_ADDRESSES,
     time::MAX_MILLIS,
 };
@@ -155,4 +157,36 @@ fn a_plaintext_must_be_what_its_outer_body_says() {
     };
     assert!(is_valid(json!({ "body": body }), &Body::SealedItem(header)));
     assert!(!is_valid(json!({ "body": body }), &Body::SealedItem(reply)));
+}
+
+#[test]
+fn the_outer_body_names_the_ciphertexts_of_files_and_not_their_plaintexts() {
+    let path = format!("media/2025/11/{}.png", Cid::of(Codec::Raw, b"plaintext"));
+    let file = File {
+        path: path.clone(),
+        size: 9,
+        mime: "image/png".to_owned(),
+        pixels: Some((4, 3)),
+    };
+    let mut item = Box::new(Item::new(ID, NOW, "Text"));
+    item.attachments.push(Attachment::new(file, "A cat"));
+    let body = Body::Item { item };
+    let public = body.header().unwrap();
+    let sealed = ItemHeader {
+        files: vec![CID.parse().unwrap()],
+        ..public.clone()
+    };
+    let plaintext = json!({ "body": body, "files": { path: { "cid": CID, "key": Key([4; 32]) } } });
+    let is_valid = [sealed, public].map(|header| {
+        parse_plaintext(plaintext.to_string().as_bytes(), &Body::SealedItem(header)).is_ok()
+    });
+    assert_eq!(is_valid, [true, false]);
+}
+
+#[test]
+fn only_its_founder_creates_a_private_community() {
+    let cast = Cast::new(Some(MESSAGE));
+    let json = serde_json::to_vec(&cast.creation().content).unwrap();
+    let is_valid = [0, 1].map(|person| Content::parse(&json, cast.accounts[person]).is_ok());
+    assert_eq!(is_valid, [true, false]);
 }

@@ -106,6 +106,16 @@ fn a_recovery_code_is_read_with_look_alike_digits_up_to_512_bytes() {
 }
 
 #[test]
+fn a_recovery_code_has_a_threshold_of_2_to_10() {
+    let mut shares = share::split((ACCOUNT, &[9; 32]), &[1; 32], (2, 2), &mut rng()).unwrap();
+    let is_valid = [1, 2, 10, 11].map(|threshold| {
+        shares[0].threshold = threshold;
+        shares[0].code().parse::<Share>().is_ok()
+    });
+    assert_eq!(is_valid, [false, true, true, false]);
+}
+
+#[test]
 fn a_file_is_padded_and_read_by_chunks() {
     let sizes = [1, 4_097, 65_536, 65_537, 1_000_000].map(encrypted_size);
     assert_eq!(sizes, [4_112, 4_368, 65_552, 67_616, 1_016_064]);

@@ -169,6 +169,43 @@ fn a_dismissal_keeps_what_the_admin_has_decided() {
 }
 
 #[test]
+fn only_the_owner_dismisses() {
+    let mut log = Log::new();
+    log.appoint(1);
+    log.appoint(2);
+    let dismissal = log.roster().dismissals(account(1)).remove(0);
+    log.sign(2, dismissal.clone());
+    assert!(log.roster().is_admin(account(1)));
+    log.sign(0, dismissal);
+    assert!(!log.roster().is_admin(account(1)));
+}
+
+#[test]
+fn a_retired_account_is_banned_but_not_an_admin_whom_another_tries_to_remove() {
+    let mut log = Log::new();
+    log.appoint(1);
+    log.appoint(2);
+    log.sign(2, remove(1, 0));
+    log.sign(
+        2,
+        Operation::Retire {
+            account: account(3),
+            round: 0,
+            proof: Vec::new(),
+        },
+    );
+    assert_eq!(log.roster().banned, [account(3)].into());
+}
+
+#[test]
+fn the_creator_and_all_who_were_added_stay_known() {
+    let mut log = Log::new();
+    log.sign(0, remove(1, 0));
+    log.sign(3, add(4, 0));
+    assert_eq!(log.roster().known, [0, 1, 2, 3].map(account).into());
+}
+
+#[test]
 fn operations_say_whom_they_add_or_remove() {
     let pass = Some(Pass {
         link: account(9),

@@ -3,7 +3,7 @@
 //! Devices publish without coordinating. Readers show the union of the heads, so no device's record
 //! is lost. The result is independent of arrival order.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{cmp::Ordering, collections::BTreeMap, sync::Arc};
 
 use crate::{account::Account, limits, record::SignedRecord, verify::Verified};
 
@@ -66,11 +66,10 @@ impl Heads {
         self.by_signer
             .retain(|_, head| head.record().epoch == epoch);
         if let Some(head) = self.by_signer.get(&record.signer()) {
-            if head.digest() == record.digest() {
-                return Insert::Known;
-            }
-            if head.order() > record.order() {
-                return Insert::Older;
+            match head.order().cmp(&record.order()) {
+                Ordering::Equal => return Insert::Known,
+                Ordering::Greater => return Insert::Older,
+                Ordering::Less => {}
             }
         }
         let signer = record.signer();

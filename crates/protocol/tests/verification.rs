@@ -15,11 +15,14 @@ use ourspace_protocol::{
         link::Claim,
     },
     record::{Record, SignedRecord},
-    signature::Signature,
+    signature::{Scheme, Signature},
+    succession::{Succession, successor_hash},
     time::MAX_MILLIS,
-    verify::{Context, KnownGrants, Refusal, Verified, verify},
+    verify::{Context, KnownGrants, Refusal, Verified, verify, verify_succession},
 };
-use ourspace_testkit::signing::{DAY, NOW, TestKey, grant, record, sign_grant, sign_record};
+use ourspace_testkit::signing::{
+    DAY, NOW, TestKey, grant, record, sign_grant, sign_record, sign_succession,
+};
 
 const PEERS: (&str, &str) = ("device", "mirror");
 const OTHER_PEERS: (&str, &str) = ("device", "another mirror");
@@ -108,6 +111,57 @@ fn a_descriptor_has_a_valid_date_and_at_most_2_048_bytes() {
     let is_valid =
         signed.map(|(created, letters)| Descriptor::verify(&sign(created, letters)).is_some());
     assert_eq!(is_valid, [true, false, false]);
+}
+
+#[test]
+fn an_increment_gives_a_backup_only_its_date_and_messages() {
+    let descriptor = |created, size, messages| Descriptor {
+        created,
+        size,
+        hash: Blob(vec![1; 32]),
+        key: String::new(),
+        lineage: TestKey::named("phone").address(),
+        messages,
+        extends: None,
+    };
+    let backup = descriptor(1, 2, 3);
+    assert_eq!(backup.clone().extended_by(None), backup);
+    assert_eq!(
+        backup.extended_by(Some(&descriptor(4, 5, 6))),
+        descriptor(4, 2, 6)
+    );
+}
+
+#[test]
+fn a_succession_has_a_valid_date() {
+    let account = TestKey::named("ada").address();
+    let successor = TestKey::named("ada's successor");
+    let salt = [1; 32];
+    let commitment = successor_hash(&successor.address(), &salt);
+    let refusals = [MAX_MILLIS, MAX_MILLIS + 1].map(|timestamp| {
+        let succession = Succession {
+            account,
+            successor: successor.address(),
+            salt,
+            timestamp,
+        };
+        let signed = sign_succession(succession, Scheme::TypedData, &successor);
+        verify_succession(&signed.to_bytes(), &account, &commitment, MAX_MILLIS).err()
+    });
+    assert_eq!(refusals, [None, Some(Refusal::NumberTooLarge)]);
+}
+
+#[test]
+fn the_s_of_a_signature_is_at_most_half_the_group_order() {
+    let hash = [1; 32];
+    let mut signature = by("ada")(&hash);
+    signature.0[32..48].copy_from_slice(&(u128::MAX / 2).to_be_bytes());
+    let low_half = 0x5d57_6e73_57a4_501d_dfe9_2f46_681b_20a0_u128;
+    let is_valid = [low_half, low_half + 1].map(|low| {
+        signature.0[48..].copy_from_slice(&low.to_be_bytes());
+        signature.public_key(&hash).is_ok()
+    });
+    assert_eq!(is_valid, [true, false]);
 }
 
 #[test]

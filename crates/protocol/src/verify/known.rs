@@ -108,4 +108,16 @@ mod tests {
         assert!(known.good.contains_key(&sha256(&4_999_u64.to_be_bytes())));
         assert!(!known.good.contains_key(&sha256(&0_u64.to_be_bytes())));
     }
+
+    #[test]
+    fn record_cache_holds_two_records_for_each_follow_and_then_starts_again() {
+        let mut known = KnownGrants::with_records();
+        let count = |known: &KnownGrants| known.records.as_ref().map(HashSet::len);
+        for number in 0..2 * limits::FOLLOWS {
+            known.remember_record(Some(sha256(&number.to_be_bytes())));
+        }
+        assert_eq!(count(&known), Some(2 * limits::FOLLOWS));
+        known.remember_record(Some([0; 32]));
+        assert_eq!(count(&known), Some(1));
+    }
 }
