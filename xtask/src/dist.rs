@@ -150,13 +150,18 @@ pub(crate) fn package(
     } else {
         ["--uid=0", "--gid=0"]
     };
+    // ARM64's branch filter would need xz 5.4 to unpack.
+    let xz_options = match cross {
+        Some("x86_64") => "--x86 --lzma2=preset=9",
+        _ => "-9",
+    };
     succeed(
         command("tar")
             .args(owner)
             .arg("-caf")
             .arg(&tarball)
             .arg(&name)
-            .env("XZ_OPT", "-T0")
+            .env("XZ_OPT", xz_options)
             .current_dir(work.path()),
     )?;
     if run::find("dpkg-shlibdeps").is_none() {
