@@ -254,6 +254,8 @@ impl Bootstrap {
 
     /// Dials what the DHT names, and waits for one of those to speak our protocol.
     async fn find(&self, account: Option<Account>) -> Option<Outcome> {
+        // A lookup lasts for seconds after it has found a peer, and the node may stop before then.
+        self.remember().await;
         let peers = match account {
             Some(account) => self.rendezvous.find(account, now()),
             None => self.rendezvous.join(now()),

@@ -7,12 +7,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::support::Shell;
-use ourspace_testkit::mainline::MainlineNet;
+use crate::{nodes::until, support::Shell};
+use ourspace_testkit::{client::Client, mainline::MainlineNet};
+use serde_json::Value;
 
 /// A node that runs until it is dropped.
 struct Node {
     child: Child,
+    /// The link that signs in to its web app.
+    app: String,
 }
 
 impl Node {
@@ -32,8 +35,20 @@ impl Node {
         let mut command = shell.command(&words);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let out = child.stdout.take().unwrap();
-        BufReader::new(out).read_line(&mut String::new()).unwrap();
-        Self { child }
+        let line = BufReader::new(out).lines().next().unwrap().unwrap();
+        let started: Value = serde_json::from_str(&line).unwrap();
+        let app = started["app"].as_str().unwrap().to_owned();
+        Self { child, app }
+    }
+
+    /// Waits until its account is announced on the DHT.
+    fn wait_for_announcement(&self) {
+        let client = Client::sign_in(&self.app).unwrap();
+        until("the announcement", || {
+            let body = client.get("/api/v1/network").unwrap();
+            let network: Value = serde_json::from_str(&body).unwrap();
+            network["connectivity"]["mainline"]["announced"].is_number()
+        });
     }
 
     /// Stops the node as Ctrl-C does.
@@ -66,14 +81,16 @@ fn has(shell: &Shell, account: &str, text: &str) -> bool {
     items.len() == 1 && items[0]["content_text"] == text
 }
 
-/// Follows an account and waits for its post; panics on timeout.
+/// Follows an account, searches for it at once, and waits for its post; panics on timeout.
 fn follow(shell: &Shell, account: &str, text: &str) {
     shell.run(&["follow", account]).ok();
+    shell.run(&["follows", "--retry", account]).ok();
     let begin = Instant::now();
     while !has(shell, account, text) {
         assert!(
             begin.elapsed() < Duration::from_secs(60),
-            "{text:?} did not come"
+            "{text:?} did not come: {}",
+            shell.run(&["doctor"]).out
         );
         thread::sleep(Duration::from_millis(100));
     }
@@ -81,13 +98,16 @@ fn follow(shell: &Shell, account: &str, text: &str) {
 
 #[test]
 fn nodes_meet_by_rendezvous_and_restart_without_bootstrap_node() {
-    let net = MainlineNet::new(20).unwrap();
+    let mut net = MainlineNet::new(20).unwrap();
+    net.stop_nodes(2);
     let [author, other, reader] = [Shell::new(), Shell::new(), Shell::new()];
     author
         .run(&["post", "found by nothing but an address"])
         .ok();
     other.run(&["post", "and another one"]).ok();
     let running = Node::start(&author, Some(net.address()));
+    running.wait_for_announcement();
+    // The reader finds the author at once, and is stopped before its first lookup has ended.
     let mut reading = Node::start(&reader, Some(net.address()));
     follow(
         &reader,

@@ -27,6 +27,12 @@ impl MainlineNet {
         })
     }
 
+    /// Stops the last `count` nodes. The others still name them, so lookups wait for a timeout.
+    pub fn stop_nodes(&mut self, count: usize) {
+        let left = self.net.nodes.len().saturating_sub(count);
+        self.net.nodes.truncate(left);
+    }
+
     /// One node's address, as `host:port`.
     #[must_use]
     pub fn address(&self) -> &str {
