@@ -7,7 +7,7 @@ use ourspace_protocol::tox::Peer;
 use ourspace_testkit::signing::DAY;
 
 use crate::{
-    chat::{create, invite, settle},
+    chat::{HOUR, create, invite, settle},
     peer::root,
     user::{Clock, User},
 };
@@ -77,6 +77,38 @@ fn only_the_authors_of_a_change_publish_among_6() {
 #[test]
 fn only_the_authors_of_a_change_publish_among_12() {
     only_the_authors_of_a_change_publish(12);
+}
+
+#[test]
+fn a_message_is_encrypted_again_once_for_members_who_turn_up_slowly() {
+    let users = users(12);
+    let all = Vec::from_iter(&users);
+    let (sender, early) = all.split_last().unwrap();
+    let id = create(early);
+    invite(id, all[0], sender, &[]);
+    settle(early);
+    sender.say(id, "Hello");
+    sender.tick();
+    let version = || root(sender.home(), sender.account());
+    let arrive = |member: &User, pause| {
+        sender.fetch(member, member.account());
+        sender.tick();
+        Clock::advance(pause);
+        sender.tick();
+    };
+    Clock::advance(HOUR);
+    all[1..3].iter().for_each(|one| arrive(one, 11_000));
+    let before = version();
+    all[3..10].iter().for_each(|one| arrive(one, 10_000));
+    assert_eq!(version(), before);
+    // The last member never turns up.
+    Clock::advance(50_000);
+    sender.tick();
+    for one in &all[1..10] {
+        one.fetch(sender, sender.account());
+        one.tick();
+        assert_eq!(one.reads(id), ["Hello"]);
+    }
 }
 
 #[test]

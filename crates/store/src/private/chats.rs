@@ -302,6 +302,14 @@ impl Private<'_> {
         Ok(self.one(sql, [], |row| uint(row, 0))?.unwrap_or(0))
     }
 
+    /// The same for the earliest device since `since`, if there is one.
+    #[doc(hidden)]
+    pub fn first_member_device(&self, since: Millis) -> Result<Option<Millis>, StoreError> {
+        let sql = "SELECT seen FROM chat_member CROSS JOIN prekey USING (address)
+                   WHERE seen >= ? ORDER BY seen LIMIT 1";
+        self.one(sql, [instant(since)?], |row| uint(row, 0))
+    }
+
     /// Whether a group message of the user's is on this device only.
     pub fn has_unsent_entry(&self) -> Result<bool, StoreError> {
         self.exists(

@@ -15,6 +15,9 @@ use crate::messages::{
 
 /// While some members' devices are unknown, how long a large group waits for the next one to turn up.
 const GATHERING: Millis = 4_000;
+/// Devices that turn up over a longer time extend that wait to half of it, counting at most this much. Otherwise each
+/// would cost a version of the feed, and members that read each other slowly would slow each other down further.
+const MAX_ARRIVAL_SPAN: Millis = 120_000;
 /// Takes the place of the recipient in the keys of the operations for new members.
 const NEW_MEMBERS: Account = Account([0; 20]);
 
@@ -226,9 +229,11 @@ impl Plan {
         let mut is_gathering = false;
         if group.is_large() && !group.peers().is_subset(&known) {
             let seen = private.last_member_device()?;
-            is_gathering = seen.abs_diff(self.clock) < GATHERING;
+            let first = private.first_member_device(seen.saturating_sub(MAX_ARRIVAL_SPAN))?;
+            let wait = GATHERING.max(first.map_or(0, |first| (seen - first) / 2));
+            is_gathering = seen.abs_diff(self.clock) < wait;
             if is_gathering {
-                self.wait_until(seen + GATHERING);
+                self.wait_until(seen + wait);
             }
         }
         let known_after = all
