@@ -1,5 +1,7 @@
 //! Runs the production DHT client: carries out its effects, and answers its requests.
 
+use std::collections::BTreeSet;
+
 use ourspace_protocol::{
     heads::Heads,
     machine::{
@@ -19,6 +21,20 @@ use crate::{
 /// The providers that a node dials at once, and that it stores for a key, as in production.
 pub(crate) const DIAL_FANOUT: usize = 4;
 pub(crate) const MAX_PROVIDERS: usize = 20;
+
+/// The `count` positions nearest to `target`, nearest first.
+fn nearest(all: &BTreeSet<Position>, target: Position, count: usize) -> Vec<Position> {
+    // The longest prefix of the target that enough positions share contains them.
+    let sharing = |bits: u32| {
+        let rest = u128::MAX >> bits;
+        all.range(Position(target.0 & !rest)..=Position(target.0 | rest))
+    };
+    let enough = (0..u128::BITS).take_while(|bits| sharing(*bits).take(count).count() == count);
+    let mut found = Vec::from_iter(sharing(enough.last().unwrap_or(0)).copied());
+    found.sort_unstable_by_key(|one| one.distance(target));
+    found.truncate(count);
+    found
+}
 
 impl World {
     /// Starts a lookup of an author's entry, which is a routine check if it has `heads`.
@@ -178,9 +194,7 @@ impl World {
             }
             Request::PutEntry(..) | Request::AddProvider(_) => return Response::default(),
         };
-        let mut referrals = self.hostile.clone();
-        referrals.sort_by_cached_key(|one| one.distance(target));
-        referrals.truncate(self.rules.dht.replicas);
+        let referrals = nearest(&self.hostile, target, self.rules.dht.replicas);
         let author = match self.node(by).run.purposes.get(&query) {
             Some(Purpose::Check(author)) => Some(*author),
             Some(Purpose::Sample(at)) => Some(self.samples[*at].author),
@@ -266,6 +280,25 @@ impl World {
                 node.run.upkeep.kept_by(account(author), outcome.found)
             }
             _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::position;
+
+    #[test]
+    fn nearest_agrees_with_a_full_sort() {
+        for size in [0, 5, 20, 300] {
+            let all = BTreeSet::from_iter((0..size).map(|id| position(id, 1)));
+            for target in (0..50).map(|id| position(id, 1 + u64::from(id % 2))) {
+                let mut sorted = Vec::from_iter(all.iter().copied());
+                sorted.sort_by_key(|one| one.distance(target));
+                sorted.truncate(20);
+                assert_eq!(nearest(&all, target, 20), sorted);
+            }
         }
     }
 }

@@ -216,7 +216,7 @@ pub fn tenth_hostile(nodes: usize, authors: usize, rules: Rules) -> Found {
     let mut world = still(nodes, rules);
     for id in (0..nodes as Id).filter(|id| id % 10 == 3) {
         world.node_mut(id).kind = Kind::Hostile;
-        world.hostile.push(world.node(id).position);
+        world.hostile.insert(world.node(id).position);
     }
     connect(&mut world, 100);
     let authors = chosen(&world, authors);
@@ -235,7 +235,7 @@ pub fn crowded(nodes: usize, authors: usize, rules: Rules) -> Found {
             let position = Position(center.0 >> 96 << 96 | random.0 << 32 >> 32);
             let mut sybil = Node::new(position, rules.dht, &mut world.dice);
             sybil.kind = Kind::Hostile;
-            world.hostile.push(position);
+            world.hostile.insert(position);
             world.nodes.push(sybil);
         }
     }

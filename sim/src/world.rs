@@ -1,5 +1,7 @@
 //! The simulated network: its nodes, latencies and events.
 
+use std::collections::BTreeSet;
+
 use ourspace_protocol::{
     machine::{
         dht::{Config, Position, Request, RequestId, Response},
@@ -122,7 +124,7 @@ pub struct World {
     /// Nodes by index. An honest node hosts the author with the same index.
     pub nodes: Vec<Node>,
     /// The positions of the hostile nodes.
-    pub hostile: Vec<Position>,
+    pub hostile: BTreeSet<Position>,
     /// Authors.
     pub accounts: Accounts,
     /// Scheduled events.
@@ -145,7 +147,7 @@ impl World {
         let node = |id| Node::new(node::position(id, seed), rules.dht, &mut dice);
         Self {
             nodes: (0..nodes as Id).map(node).collect(),
-            hostile: Vec::new(),
+            hostile: BTreeSet::new(),
             accounts: Accounts::new(authors),
             queue: Queue::new(BEGIN),
             tallies: Default::default(),
