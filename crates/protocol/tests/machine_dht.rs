@@ -222,7 +222,9 @@ impl Network {
 
 #[test]
 fn requests_grow_with_the_logarithm_of_the_network() {
-    for (bits, most_routine, most_first) in [(13, 16, 50), (27, 28, 95)] {
+    for (bits, most_routine, most_first, in_flight) in
+        [(13, 16, 50, [9, 21]), (27, 31, 102, [12, 24])]
+    {
         let mut network = Network::new(bits);
         let put = network.put(&mut network.client(0), NEW);
         assert!(put.outcome.found >= K, "{:?}", put.outcome);
@@ -236,8 +238,22 @@ fn requests_grow_with_the_logarithm_of_the_network() {
                 routine.outcome
             );
             assert!(first.outcome.requests <= most_first, "{:?}", first.outcome);
-            assert!(routine.most_in_flight <= 9 && first.most_in_flight <= 21);
+            assert!(routine.most_in_flight <= in_flight[0] && first.most_in_flight <= in_flight[1]);
         }
+    }
+}
+
+#[test]
+fn a_lookup_in_a_large_network_takes_a_fourth_path() {
+    for (bits, paths) in [(13, 3), (18, 4)] {
+        let mut network = Network::new(bits);
+        let mut dht = network.client(1);
+        let heads = network.heads(OLD);
+        dht.look_up(network.author.address(), Some(heads), None, network.now);
+        // Each path of a routine lookup has one request in flight.
+        let effects = dht.take_effects().into_iter();
+        let requests = effects.filter(|one| matches!(one, Effect::Send(..)));
+        assert_eq!(requests.count(), paths, "{bits} bits");
     }
 }
 

@@ -165,7 +165,8 @@ impl Dht {
             plan.budget = ROUTINE_BUDGET;
         } else if is_routine {
             query.effort = Effort::Routine;
-            plan = self.sample_plan(3, 6, now);
+            let paths = self.lookup_paths();
+            plan = self.sample_plan(paths, 2 * paths, now);
         }
         self.run(query, Some(plan), now)
     }

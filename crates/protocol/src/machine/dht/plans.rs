@@ -10,6 +10,9 @@ const THOROUGH_BUDGET: u32 = 150;
 const STALL_TIMEOUT: Millis = 1_500;
 /// Routine queries for one key ask the same nodes for this long, which saves dials.
 const SAMPLE_LIFETIME: Millis = 60 * 60 * 1000;
+/// The size above which a lookup takes a fourth path. Longer paths meet a hostile node more often, and
+/// without it, a tenth of hostile nodes among 250,000 would defeat more than 1% of routine lookups.
+const LARGE_NETWORK: usize = 50_000;
 
 impl Dht {
     /// The distance within which `count` nodes are expected.
@@ -21,6 +24,11 @@ impl Dht {
     /// Whether a sample would save little, because every node has most entries.
     pub(super) fn is_small_network(&self) -> bool {
         self.radius(2 * self.config.replicas) == u128::MAX
+    }
+
+    /// The number of disjoint paths of a lookup.
+    pub(super) fn lookup_paths(&self) -> usize {
+        3 + usize::from(self.radius(LARGE_NETWORK) < u128::MAX)
     }
 
     /// The number of closest nodes from which routine queries take their sample.
@@ -65,7 +73,7 @@ impl Dht {
             true => self.write_plan(),
             false => Plan {
                 parallel: 3,
-                ..self.closest_plan(3, self.core())
+                ..self.closest_plan(self.lookup_paths(), self.core())
             },
         }
     }
