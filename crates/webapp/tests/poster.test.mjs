@@ -102,16 +102,18 @@ test("a club joins by one link and talks while its organizer is off", async (t) 
     await phone.sees("Tuesdays at 7");
   };
   await Promise.all(phones.map(joinByPhone));
+  async function everyone(what, check) {
+    for (const one of computers) await until(what, () => check(one), PATIENCE_MS);
+  }
+  // A command whose call to the mirror times out leaves the rest to its node.
   const answers = await Promise.all(computers.map((one) => one.run("invite", "accept", link)));
-  assert.deepEqual(new Set(answers.map(({ state }) => state)), new Set(["accepted"]));
+  for (const { state } of answers) assert.match(state, /^(accepted|waiting)$/);
+  await everyone("all joins", async (one) => (await one.run("chat", "list"))[0]?.state === "joined");
   t.diagnostic(`${NEWCOMERS} have joined after ${(Date.now() - start) / 1000} s`);
 
   for (const phone of phones) {
     await phone.app.getByText("Say hello").click();
     await phone.sees(`Members: ${NEWCOMERS + 1}`);
-  }
-  async function everyone(what, check) {
-    for (const one of computers) await until(what, () => check(one), PATIENCE_MS);
   }
   await everyone("all members", async (one) => (await one.run("chat", "list"))[0].members.length === NEWCOMERS + 1);
   for (const [number, one] of computers.entries()) await one.run("message", "send", id, `Hello from singer ${number}`);
