@@ -246,7 +246,7 @@ fn requests_grow_with_the_logarithm_of_the_network() {
 #[test]
 fn a_lookup_in_a_large_network_takes_a_fourth_path() {
     for (bits, paths) in [(13, 3), (18, 4)] {
-        let mut network = Network::new(bits);
+        let network = Network::new(bits);
         let mut dht = network.client(1);
         let heads = network.heads(OLD);
         dht.look_up(network.author.address(), Some(heads), None, network.now);
