@@ -1,23 +1,36 @@
 //! A data directory, a backup and an exported site made by each release open whole.
-//! `releases/make.py` made them, and recorded what that release answered.
+//! `releases/make.py` made them, and recorded what that release answered. Data of a newer release is
+//! refused. `peers_upgrade` has the tests that must run at an archive's date.
 
-use std::{fs, process::Command};
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
 
 use data_encoding::HEXLOWER;
 use ourspace_protocol::hash::sha256;
 use serde_json::Value;
 
 use crate::{
+    chain::text,
+    chats::refuses,
+    mirror_backups::restore,
     nodes::Node,
     served::{self, Guest, Reply, after},
-    support::Shell,
+    support::{PASSWORD, Shell},
 };
 
 const ARCHIVES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases");
-const RELEASES: [&str; 4] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
+const RELEASES: [&str; 5] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
+/// The offset of `PRAGMA user_version` in a database file (<https://sqlite.org/fileformat.html>, 1.3).
+const USER_VERSION_OFFSET: usize = 60;
+/// The offset of the format number in a backup file.
+const BACKUP_FORMAT_OFFSET: usize = 16;
 
 /// A shell with the password of the archives, whose keys cost the full scrypt run.
-fn with_released_password() -> Shell {
+pub(crate) fn with_released_password() -> Shell {
     let mut shell = Shell::empty();
     shell
         .env
@@ -25,18 +38,25 @@ fn with_released_password() -> Shell {
     shell
 }
 
+/// Extracts one entry of an archive, such as `0.5.0`, into the shell's folder.
+pub(crate) fn extract(shell: &Shell, archive: &str, entry: &str) {
+    let mut tar = Command::new("tar");
+    // With `-m`, files are as new to a shifted clock as they were to the release.
+    tar.args(["-xmzf", &format!("{ARCHIVES}/{archive}.tar.gz"), entry]);
+    assert!(tar.current_dir(shell.folder()).status().unwrap().success());
+}
+
+/// The `expected.json` of an archive.
+pub(crate) fn read_expected(archive: &str) -> Value {
+    let shell = Shell::empty();
+    extract(&shell, archive, "expected.json");
+    serde_json::from_slice(&fs::read(shell.folder().join("expected.json")).unwrap()).unwrap()
+}
+
 /// Unpacks one artefact, and returns what the release answered.
 fn unpack(shell: &Shell, release: &str, artefact: &str) -> Value {
-    let mut tar = Command::new("tar");
-    tar.args([
-        "-xzf",
-        &format!("{ARCHIVES}/{release}.tar.gz"),
-        artefact,
-        "expected.json",
-    ]);
-    assert!(tar.current_dir(shell.folder()).status().unwrap().success());
-    let mut expected: Value =
-        serde_json::from_slice(&fs::read(shell.folder().join("expected.json")).unwrap()).unwrap();
+    extract(shell, release, artefact);
+    let mut expected = read_expected(release);
     // A node publishes by itself once it runs, and one with friends also did after these answers were recorded.
     let pointers = match release {
         "0.1.0" => &["/api/~1me"][..],
@@ -88,15 +108,29 @@ fn get(node: &Node, expected: &Value, path: &str) -> Reply {
     served::send(host, request.as_bytes())
 }
 
-fn assert_media(node: &Node, expected: &Value, path: &str) {
-    let digest = HEXLOWER.encode(&sha256(&get(node, expected, path).ok().body));
-    assert_eq!(digest, expected["media"][path], "{path}");
+/// Checks each file in `expected["media"]`.
+fn assert_media(node: &Node, expected: &Value) {
+    for (path, released) in entries(&expected["media"]) {
+        let digest = HEXLOWER.encode(&sha256(&get(node, expected, path).ok().body));
+        assert_eq!(*released, digest, "{path}");
+    }
 }
 
-fn assert_api(node: &Node, expected: &Value, path: &str) {
-    let reply = get(node, expected, &format!("/api/v1{path}")).ok();
-    let answer = serde_json::from_slice(&reply.body).unwrap();
-    assert_extends(&answer, &expected["api"][path], path);
+/// Checks each answer in `expected["api"]`.
+pub(crate) fn assert_api(node: &Node, expected: &Value) {
+    for (path, released) in entries(&expected["api"]) {
+        let reply = get(node, expected, &format!("/api/v1{path}")).ok();
+        let answer: Value = serde_json::from_slice(&reply.body).unwrap();
+        assert_extends(&answer, released, path);
+    }
+}
+
+/// Checks each answer in `expected["cli"]`.
+pub(crate) fn assert_cli(shell: &Shell, expected: &Value) {
+    for (command, released) in entries(&expected["cli"]) {
+        let words: Vec<&str> = command.split(' ').collect();
+        assert_extends(&shell.json(&words), released, command);
+    }
 }
 
 #[test]
@@ -124,18 +158,11 @@ fn check_home(release: &str, shell: Shell, encryption: &str) {
         }
     }
     shell.run(&["encryption", encryption]).ok();
-    for (command, released) in entries(&expected["cli"]) {
-        let words: Vec<&str> = command.split(' ').collect();
-        assert_extends(&shell.json(&words), released, command);
-    }
+    assert_cli(&shell, &expected);
     shell.run(&["verify"]).ok();
     let node = Node::of(shell);
-    for (path, _) in entries(&expected["api"]) {
-        assert_api(&node, &expected, path);
-    }
-    for (path, _) in entries(&expected["media"]) {
-        assert_media(&node, &expected, path);
-    }
+    assert_api(&node, &expected);
+    assert_media(&node, &expected);
     // The device's first authorization ends a year after the archive was made.
     node.shell.run(&["device", "renew"]).ok();
     node.post(&["After the upgrade"]);
@@ -145,17 +172,33 @@ fn check_home(release: &str, shell: Shell, encryption: &str) {
 
 #[test]
 fn a_released_backup_is_restored_whole() {
-    RELEASES.into_iter().for_each(check_backup);
+    for release in RELEASES {
+        let shell = with_released_password();
+        let expected = unpack(&shell, release, "backup");
+        shell.run(&["restore", "backup"]).ok();
+        check_restored(release, shell, expected);
+    }
 }
 
-fn check_backup(release: &str) {
-    let shell = with_released_password();
-    let mut expected = unpack(&shell, release, "backup");
+#[test]
+fn a_released_backup_for_the_phrase_is_restored_whole() {
+    let shell = Shell::empty();
+    let expected = unpack(&shell, "0.5.0", "phrase-backup");
+    restore(&shell, text(&expected["phrase"]), &["phrase-backup"]).ok();
+    check_restored("0.5.0", shell, expected);
+}
+
+fn check_restored(release: &str, shell: Shell, mut expected: Value) {
     // Restored friends wait for a mirror, in case they have been removed since.
     if let Some(unconfirmed) = expected.pointer_mut("/api/~1friends/0/unconfirmed") {
         *unconfirmed = true.into();
     }
-    shell.run(&["restore", "backup"]).ok();
+    // A restored community is compared with its holders again, and none of them runs.
+    if let Some(Value::Array(communities)) = expected.pointer_mut("/api/~1communities") {
+        for community in communities {
+            community["has_history"] = false.into();
+        }
+    }
     shell.run(&["verify"]).ok();
     let node = Node::of(shell);
     assert_eq!(node.account, expected["account"]);
@@ -175,12 +218,8 @@ fn check_backup(release: &str) {
         let token = page.split("<code>").nth(1).unwrap().split('<').next();
         expected["token"] = token.unwrap().into();
     }
-    for (path, _) in entries(&expected["api"]) {
-        assert_api(&node, &expected, path);
-    }
-    for (path, _) in entries(&expected["media"]) {
-        assert_media(&node, &expected, path);
-    }
+    assert_api(&node, &expected);
+    assert_media(&node, &expected);
 }
 
 #[test]
@@ -206,4 +245,102 @@ fn check_site(release: &str) {
     assert_eq!(released.len(), 2);
     let own = &shell.json(&["whoami"])["account"];
     assert_eq!(posts(&shell.json(&["timeline"]), own), released);
+}
+
+/// The content of the files below a folder, without the locks and the empty log that opening a
+/// database touches.
+fn stored_files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let mut files = BTreeMap::new();
+    for entry in fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            files.append(&mut stored_files(&path));
+        } else if !path.ends_with("lock") && !path.ends_with("store.db-shm") {
+            let bytes = fs::read(&path).unwrap();
+            if !bytes.is_empty() {
+                files.insert(path, bytes);
+            }
+        }
+    }
+    files
+}
+
+/// Gives the first database in these bytes a schema version that no release has.
+fn raise_schema_version(bytes: &mut [u8]) {
+    let start = memchr::memmem::find(bytes, b"SQLite format 3\0").unwrap();
+    bytes[start + USER_VERSION_OFFSET..][..4].copy_from_slice(&1_000_000_u32.to_be_bytes());
+}
+
+#[test]
+fn a_home_of_a_newer_release_is_refused_and_left_untouched() {
+    let shell = with_released_password();
+    extract(&shell, "0.5.0", "home");
+    extract(&shell, "0.5.0", "backup");
+    let path = shell.home().join("store.db");
+    let mut database = fs::read(&path).unwrap();
+    raise_schema_version(&mut database);
+    fs::write(&path, database).unwrap();
+    let before = stored_files(shell.folder());
+
+    let newer = "written by a newer version of OurSpace";
+    for (command, reason) in [
+        ("timeline", newer),
+        ("status", newer),
+        ("export site", newer),
+        ("backup another", newer),
+        ("post Hello", newer),
+        ("encryption on", newer),
+        ("repair", newer),
+        ("init --yes", newer),
+        ("run --local --no-tox --port 0 --node-port 0", newer),
+        ("restore backup", "is not empty"),
+    ] {
+        refuses(&shell, &Vec::from_iter(command.split(' ')), reason);
+        assert!(stored_files(shell.folder()) == before, "{command}");
+    }
+}
+
+#[test]
+fn a_backup_of_a_newer_release_is_refused_and_leaves_nothing() {
+    let source = Shell::new();
+    source.run(&["backup", "backup"]).ok();
+    let current = fs::read(source.folder().join("backup")).unwrap();
+    let phrase = unpack(&source, "0.5.0", "phrase-backup")["phrase"].take();
+    let for_phrase = fs::read(source.folder().join("phrase-backup")).unwrap();
+
+    let mut content = Vec::new();
+    ourspace_wallet::backup::open(&mut current.as_slice(), &mut content, PASSWORD).unwrap();
+    raise_schema_version(&mut content);
+    let mut newer_schema = Vec::new();
+    ourspace_wallet::backup::seal(&mut content.as_slice(), &mut newer_schema, PASSWORD).unwrap();
+    let with_newer_format = |mut file: Vec<u8>| {
+        file[BACKUP_FORMAT_OFFSET] = u8::MAX;
+        file
+    };
+
+    for (file, command, reason) in [
+        (newer_schema, "restore backup", "newer version of OurSpace"),
+        (
+            with_newer_format(current),
+            "restore backup",
+            "format version 255",
+        ),
+        (
+            with_newer_format(for_phrase),
+            "restore backup --mnemonic -",
+            "newer version of OurSpace",
+        ),
+    ] {
+        let shell = Shell::empty();
+        let path = shell.folder().join("backup");
+        fs::write(&path, &file).unwrap();
+        let done = shell.run_with(&Vec::from_iter(command.split(' ')), text(&phrase));
+        let error = done.refused(1);
+        assert!(
+            error.contains(reason) && error.contains("update OurSpace"),
+            "{error}"
+        );
+        assert_eq!(shell.names(), ["backup"], "{error}");
+        assert!(fs::read(&path).unwrap() == file, "{error}");
+    }
 }

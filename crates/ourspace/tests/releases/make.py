@@ -1,164 +1,160 @@
-"""Makes the artefacts of a release that `compat_release.rs` opens.
+"""Makes the archive of a release that `compat_release.rs` and `peers_upgrade` open.
 
     python3 make.py PROGRAM ANVIL OUTPUT.tar.gz
 
-The archive holds a data directory (`home/`), its `backup`, its exported `site/`, and
-`expected.json`: an API token and what PROGRAM answered about that data. Run it once per
+| Entry | Contents |
+| --- | --- |
+| `home/` | Ada's data directory. Two of her messages have not reached Bob |
+| `friend/` | Bob's data directory |
+| `mirror/` | Ada's mirror, with her feed, her links, and a backup with increments |
+| `backup`, `phrase-backup` | Her backup files, for the password and for the recovery phrase |
+| `site/` | Her exported feed |
+| `expected.json` | Her phrase, an API token, her links, and what PROGRAM answered about her data |
+
+Archives before 0.5.0 have only `home/`, `backup`, `site/` and the answers. Run this once per
 release, never to make a test pass. The keys in the archive are for tests only.
 """
 
+import contextlib
 import hashlib
-import http.cookiejar
 import json
-import os
 import re
-import signal
 import subprocess
 import sys
-import tarfile
 import tempfile
-import time
-import urllib.parse
 import urllib.request
-import wave
 from pathlib import Path
+from typing import Any
 
-PROGRAM, ANVIL, OUTPUT = (Path(path).resolve() for path in sys.argv[1:])
+from programs import Home, Node, archive, befriend, create_group, until, write_tone
+
 PHOTO = Path(__file__).resolve().parents[2] / "demo/night.jpg"
-ENV = {**os.environ, "OURSPACE_PASSWORD": "correct horse", "OURSPACE_LOCAL": "1"}
-RUN = "run --local --no-tox --json --port 0 --feed-port 0 --node-port 0"
 BLOCKED = "0x52908400098527886E0F7030069857D2E4169EE7"
+# Far enough ahead that the events stay upcoming.
+EVENT_START = "2099-05-01T19:00+02:00"
 
 
-def cli(home, *words):
-    command = [PROGRAM, "--home", home, "--json", *words]
-    done = subprocess.run(command, env=ENV, check=True, stdout=subprocess.PIPE)
-    return json.loads(done.stdout)
+def write_posts(ada: Home, bob: Home) -> tuple[str, str]:
+    """Returns the IDs of each one's first post."""
+    write_tone("tone.wav")
+    ada.cli("profile", "--name", "Ada", "--bio", "Grüße, مرحبا")
+    first = ada.cli("post", "First *post* about #owls")["id"]
+    ada.cli("edit", first, "First *post* about #owls, edited")
+    ada.cli("post", "A photo", "--media", str(PHOTO), "--alt", "Night sky")
+    ada.cli("delete", "--yes", ada.cli("post", "Deleted again")["id"])
+    bob.cli("profile", "--name", "Bob")
+    return first, bob.cli("post", "A tone", "--media", "tone.wav", "--alt", "A tone")["id"]
 
 
-def until(condition):
-    for _ in range(300):
-        if condition():
-            return
-        time.sleep(0.1)
-    raise TimeoutError
+def socialize(ada: Node, bob: Node, first: str, theirs: str) -> None:
+    ada.follow(bob)
+    bob.follow(ada)
+    until(lambda: len(bob.texts(ada.account)) == 2)
+    bob.cli("post", "Which owls?", "--reply-to", f"ourspace:{ada.account}/{first}")
+    until(lambda: len(ada.texts(bob.account)) == 2)
+    until(lambda: ada.cli("follows")["accounts"][0]["media_bytes"] > 0)
+    ada.cli("post", "--like", f"ourspace:{bob.account}/{theirs}")
+    ada.api("PUT", f"/bookmarks/{bob.account}/{theirs}")
+    ada.api("POST", "/muted", {"kind": "word", "what": "spoilers"})
+    ada.api("PUT", "/lists", {"name": "Friends", "accounts": [bob.account]})
+    ada.api("PATCH", f"/moderation/{bob.account}", {"subscribed": True})
+    ada.api("PATCH", f"/moderation/{BLOCKED}", {"blocked": True})
 
 
-class Node:
-    def __init__(self, home):
-        command = [PROGRAM, "--home", home, *RUN.split()]
-        self.process = subprocess.Popen(command, env=ENV, stdout=subprocess.PIPE)
-        self.said = json.loads(self.process.stdout.readline())
-        self.origin = "http://" + urllib.parse.urlsplit(self.said["app"]).netloc
-        cookies = urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar())
-        self.browser = urllib.request.build_opener(cookies)
-        self.browser.open(self.said["app"])
-
-    def send(self, method, path, body=None, kind="application/json"):
-        headers = {"Origin": self.origin, "Content-Type": kind}
-        request = urllib.request.Request(self.origin + path, body, headers, method=method)
-        return self.browser.open(request).read()
-
-    def api(self, method, path, sent=None):
-        body = None if sent is None else json.dumps(sent).encode()
-        return json.loads(self.send(method, "/api/v1" + path, body) or "null")
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.send_signal(signal.SIGINT)
-        self.process.wait()
-
-
-def write_posts():
-    with wave.open("tone.wav", "wb") as tone:
-        tone.setparams((1, 2, 8000, 0, "NONE", ""))
-        tone.writeframes(bytes(range(256)) * 16)
-    cli("home", "profile", "--name", "Ada", "--bio", "Grüße, مرحبا")
-    first = cli("home", "post", "First *post* about #owls")["id"]
-    cli("home", "edit", first, "First *post* about #owls, edited")
-    cli("home", "post", "A photo", "--media", str(PHOTO), "--alt", "Night sky")
-    cli("home", "delete", "--yes", cli("home", "post", "Deleted again")["id"])
-    cli("friend", "profile", "--name", "Bob")
-    theirs = cli("friend", "post", "A tone", "--media", "tone.wav", "--alt", "A tone")["id"]
-    return first, theirs
-
-
-def socialize(node, other, first, theirs):
-    own, friend = node.said["account"], other.said["account"]
-    cli("home", "follow", friend, "--peer", other.said["listen"][0])
-    cli("friend", "follow", own, "--peer", node.said["listen"][0])
-    until(lambda: len(cli("friend", "timeline", "--account", own)) == 2)
-    cli("friend", "post", "Which owls?", "--reply-to", f"ourspace:{own}/{first}")
-    until(lambda: len(cli("home", "timeline", "--account", friend)) == 2)
-    until(lambda: cli("home", "follows")["accounts"][0]["media_bytes"] > 0)
-    cli("home", "post", "--like", f"ourspace:{friend}/{theirs}")
-    node.api("PUT", f"/bookmarks/{friend}/{theirs}")
-    node.api("POST", "/muted", {"kind": "word", "what": "spoilers"})
-    node.api("PUT", "/lists", {"name": "Friends", "accounts": [friend]})
-    node.api("PATCH", f"/moderation/{friend}", {"subscribed": True})
-    node.api("PATCH", f"/moderation/{BLOCKED}", {"blocked": True})
-
-
-def befriend(node, other):
-    own, friend = node.said["account"], other.said["account"]
-    cli("home", "friend", "add", friend)
-    until(lambda: cli("friend", "friend", "list"))
-    cli("friend", "friend", "add", own)
-    until(lambda: cli("home", "friend", "list")[0]["state"] == "friends")
-    node.api("PUT", "/audiences/Family", {"add": [friend]})
-    cli("home", "post", "For friends", "--audience", "friends")
-    cli("friend", "post", "Bob's secret", "--audience", "friends")
-    until(lambda: len(cli("home", "timeline", "--account", friend)) == 3)
-    cli("home", "message", "send", friend, "Hello Bob")
-    until(lambda: cli("friend", "message", "list", own))
-    cli("friend", "message", "send", own, "Hello Ada")
-    until(lambda: [m["status"] for m in cli("home", "message", "list", friend)] == ["delivered"] * 2)
+def share_privately(ada: Node, bob: Node) -> None:
+    befriend(ada, bob)
+    ada.api("PUT", "/audiences/Family", {"add": [bob.account]})
+    ada.cli("post", "For friends", "--audience", "friends")
+    bob.cli("post", "Bob's secret", "--audience", "friends")
+    until(lambda: len(ada.texts(bob.account)) == 3)
+    ada.cli("message", "send", bob.account, "Hello Bob")
+    until(lambda: bob.messages(ada.account))
+    bob.cli("message", "send", ada.account, "Hello Ada")
+    until(lambda: ada.messages(bob.account, "status") == ["delivered"] * 2)
     Path("book.vcf").write_text("BEGIN:VCARD\nFN:Cleo\nEMAIL:cleo@example.org\nEND:VCARD\n")
-    cli("home", "contacts", "import", "book.vcf")
+    ada.cli("contacts", "import", "book.vcf")
 
 
-def chat_and_blog(other):
-    friend = other.said["account"]
-    group = cli("home", "chat", "create", "Family", friend)["id"]
-    until(lambda: cli("friend", "chat", "list"))
-    cli("friend", "chat", "join", group)
-    until(lambda: all(one["joined"] for one in cli("home", "chat", "show", group)["members"]))
-    cli("home", "message", "send", group, "Hello all")
-    until(lambda: cli("friend", "message", "list", group))
-    cli("friend", "message", "react", group, cli("friend", "message", "list", group)[-1]["id"], "👍")
-    cli("friend", "message", "send", group, "Hello group")
-    until(lambda: "Hello group" in json.dumps(cli("home", "message", "list", group)))
-    poll = cli("friend", "post", "Lunch?", "--poll", "Pizza", "--poll", "Sushi")["id"]
-    until(lambda: len(cli("home", "timeline", "--account", friend)) == 4)
-    cli("home", "vote", f"ourspace:{friend}/{poll}", "2")
+def chat_and_blog(ada: Node, bob: Node) -> str:
+    """Returns the group's ID."""
+    group = create_group(ada, bob)
+    ada.cli("message", "send", group, "Hello all")
+    until(lambda: bob.messages(group))
+    bob.cli("message", "react", group, bob.messages(group, "id")[-1], "👍")
+    bob.cli("message", "send", group, "Hello group")
+    until(lambda: "Hello group" in ada.messages(group))
+    poll = bob.cli("post", "Lunch?", "--poll", "Pizza", "--poll", "Sushi")["id"]
+    until(lambda: len(ada.texts(bob.account)) == 4)
+    ada.cli("vote", f"ourspace:{bob.account}/{poll}", "2")
     Path("draft.md").write_text("---\ntitle: Barn owls\n---\nNot *yet* public.\n")
-    cli("home", "article", "draft.md", "--draft")
-    cli("home", "website", "--title", "Owl notes", "--theme", "magazine")
-    cli("home", "feed", "set", "Owls", "--word", "owls")
+    ada.cli("article", "draft.md", "--draft")
+    ada.cli("website", "--title", "Owl notes", "--theme", "magazine")
+    ada.cli("feed", "set", "Owls", "--word", "owls")
     return group
 
 
-def pay(own, friend):
-    with subprocess.Popen([ANVIL, "--port", "0"], stdout=subprocess.PIPE, text=True) as anvil:
+def found_community(ada: Node, bob: Node, name: str, *options: str) -> dict[str, str]:
+    """Ada founds a community, Bob joins by its link, and both post. Returns its ID, name and link."""
+    community = ada.cli("community", "create", name, "--rules", "Be kind.", *options)["id"]
+    ada.cli("post", "--community", community, f"Welcome to {name}")
+    link = ada.cli("invite", "create", "--community", community, "--uses", "3", "--yes")
+    bob.cli("invite", "accept", link["url"])
+    bob.cli("post", "--community", community, f"Glad to be in {name}")
+    until(lambda: all(len(node.cli("timeline", "--community", community)) == 2 for node in (ada, bob)))
+    return {"id": community, "name": name, "link": link["link"]}
+
+
+def invite_to_event(organizer: Node, guest: Node, title: str, answer: str, *options: str) -> str:
+    """Returns the event's link, once the organizer has the answer."""
+    event: str = organizer.cli("event", "create", title, "--start", EVENT_START, *options)["uri"]
+    until(lambda: any(item["uri"] == event for item in guest.cli("event", "list")))
+    guest.cli("event", "answer", event, answer)
+    until(lambda: organizer.cli("event", "guests", event))
+    return event
+
+
+def pay(anvil_program: Path, ada: Node, bob: Node) -> None:
+    with subprocess.Popen([anvil_program, "--port", "0"], stdout=subprocess.PIPE, text=True) as anvil:
         try:
-            url = "http://" + next(one for one in anvil.stdout if "Listening" in one).split()[-1]
+            assert anvil.stdout
+            url = "http://" + next(line for line in anvil.stdout if "Listening" in line).split()[-1]
             call = {"jsonrpc": "2.0", "id": 0, "method": "anvil_setBalance"}
-            body = json.dumps({**call, "params": [own, hex(10**18)]}).encode()
+            body = json.dumps({**call, "params": [ada.account, hex(10**18)]}).encode()
             headers = {"Content-Type": "application/json"}
             urllib.request.urlopen(urllib.request.Request(url, body, headers))
-            cli("home", "chain", "set", "Local", "--default", "--rpc", url)
-            cli("home", "pay", friend, "0.25", "--yes")
+            ada.cli("chain", "set", "Local", "--default", "--rpc", url)
+            ada.cli("pay", bob.account, "0.25", "--yes")
         finally:
             anvil.kill()
 
 
-def record(node, friend, first, group):
-    own = node.said["account"]
+def full_backup(ada: Node) -> bytes:
+    return Path("mirror/backups", ada.account, ada.cli("whoami")["device"]).read_bytes()
+
+
+def write_increments(ada: Node, friend: str, group: str) -> None:
+    """Makes the changes that follow the full backup. Bob is offline."""
+    for peer, text in ((friend, "Undelivered to Bob"), (group, "Undelivered to all")):
+        ada.cli("message", "send", peer, text)
+    until(lambda: all(ada.messages(peer, "status")[-1] == "sent" for peer in (friend, group)))
+    ada.cli("host", "wait")
+    # Drafts are in no feed, so only an increment can restore this one.
+    Path("later.md").write_text("---\ntitle: Only in an increment\n---\nWritten after the backup.\n")
+    ada.cli("article", "later.md", "--draft")
+    ada.cli("host", "wait")
+
+
+def answers(node: Node, commands: list[str], paths: list[str]) -> dict[str, Any]:
+    return {
+        "cli": {words: node.cli(*words.split()) for words in commands},
+        "api": {path: node.api("GET", path) for path in paths},
+    }
+
+
+def record(ada: Node, friend: str, first: str, group: str, event: str, communities: list[str]) -> dict[str, Any]:
     form = "application/x-www-form-urlencoded"
-    page = node.send("POST", "/tokens", b"name=test&friends=1&messages=1&address_book=1", form).decode()
-    token = re.search(r"<code>([^<]+)</code>", page)[1]
+    page = ada.send("POST", "/tokens", b"name=test&friends=1&messages=1&address_book=1", form).decode()
+    token = re.findall(r"<code>([^<]+)</code>", page)[0]
     commands = ["timeline", "profile", "notifications", "search owls", f"thread {first}"]
     paths = ["/timeline", "/follows", "/me", "/bookmarks", "/muted", "/lists", "/moderation"]
     commands += ["friend list", "audience", f"message list {friend}", "payments", "contacts list"]
@@ -166,40 +162,56 @@ def record(node, friend, first, group):
     paths += ["/payments", "/chains", "/discovery/book"]
     commands += ["chat list", f"message list {group}", "drafts", "feed list", "feed show Owls"]
     paths += ["/chats", f"/contacts/{group}/messages", "/drafts", "/feeds", "/website"]
+    commands += ["event list", "community list"]
+    paths += ["/calendar/events", "/communities"]
+    for community in communities:
+        commands += [f"timeline --community {community}", f"community members {community}"]
+        paths += [f"/communities/{community}/posts", f"/communities/{community}/members"]
     media = {}
-    for item in cli("home", "timeline"):
+    for item in ada.cli("timeline"):
         for attachment in item.get("attachments", []):
             path = f"/api/v1/accounts/{item['account']}/{attachment['url']}"
-            media[path] = hashlib.sha256(node.send("GET", path)).hexdigest()
-    return {
-        "account": own,
-        "token": token,
-        "cli": {words: cli("home", *words.split()) for words in commands},
-        "api": {path: node.api("GET", path) for path in paths},
-        "media": media,
-    }
+            media[path] = hashlib.sha256(ada.send("GET", path)).hexdigest()
+    expected = {"account": ada.account, "token": token, "media": media, **answers(ada, commands, paths)}
+    # These hold only at the archive's date and with confirmed friends: links expire, and only a friend's answer counts.
+    guests = f"/items/{event.removeprefix('ourspace:')}/guests"
+    expected["resumed"] = answers(ada, ["invite list", f"event guests {event}"], ["/invitations", guests])
+    return expected
 
 
-def main():
-    for home in ("home", "friend"):
-        cli(home, "init", "--yes")
-    first, theirs = write_posts()
-    with Node("home") as node, Node("friend") as other:
-        socialize(node, other, first, theirs)
-        befriend(node, other)
-        group = chat_and_blog(other)
-        pay(node.said["account"], other.said["account"])
-        expected = record(node, other.said["account"], first, group)
-    cli("home", "export", "site")
-    cli("home", "backup", "backup")
-    Path("expected.json").write_text(json.dumps(expected, indent=1))
-    # Random bytes that only reserve disk space.
-    Path("home/reserve").unlink(missing_ok=True)
-    with tarfile.open(OUTPUT, "w:gz") as archive:
-        for name in ("home", "backup", "site", "expected.json"):
-            archive.add(name)
+def main(program: Path, anvil: Path, output: Path) -> None:
+    home, friend, host = (Home(program, name) for name in ("home", "friend", "mirror"))
+    phrase = " ".join(home.cli("init", "--yes")["words"])
+    friend.cli("init", "--yes")
+    host.cli("init", "--mirror-only")
+    first, theirs = write_posts(home, friend)
+    with host.run() as mirror, home.run() as ada, friend.run() as bob:
+        socialize(ada, bob, first, theirs)
+        share_privately(ada, bob)
+        group = chat_and_blog(ada, bob)
+        pay(anvil, ada, bob)
+        ada.cli("host", "add", mirror.cli("host", "pair")["code"])
+        link = ada.cli("invite", "create", "--group", group, "--uses", "3", "--yes")
+        assert link["on_mirror"]
+        communities = [found_community(ada, bob, "Choir"), found_community(ada, bob, "Board", "--private")]
+        invite_to_event(bob, ada, "Concert", "maybe")
+        event = invite_to_event(ada, bob, "Owl walk", "going", "--audience", "friends")
+        bob.stop()
+        ada.cli("host", "backup")
+        full = full_backup(ada)
+        write_increments(ada, bob.account, group)
+        expected = record(ada, bob.account, first, group, event, [community["id"] for community in communities])
+        ada.stop()
+        assert full_backup(ada) == full, "a full backup has replaced the increments"
+    expected |= {"phrase": phrase, "communities": communities}
+    expected["group"] = {"id": group, "link": link["link"], "url": link["url"]}
+    home.cli("export", "site")
+    home.cli("backup", "backup")
+    home.cli("backup", "phrase-backup", "--for-phrase")
+    archive(output, ["home", "friend", "mirror", "backup", "phrase-backup", "site"], expected)
 
 
-with tempfile.TemporaryDirectory() as folder:
-    os.chdir(folder)
-    main()
+if __name__ == "__main__":
+    arguments = [Path(path).resolve() for path in sys.argv[1:]]
+    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
+        main(*arguments)
