@@ -240,7 +240,7 @@ export class Phone {
     return phrase;
   }
 
-  // The same in release 0.4.0, which asks for both phrases at once.
+  // The same in release 0.4.0, which asks for both phrases at once. Only `releases/make.mjs` needs it.
   async writeBothPhrases() {
     await this.go("/phrases");
     await this.press("Show my recovery phrase");

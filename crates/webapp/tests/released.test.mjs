@@ -1,4 +1,4 @@
-// An account that was made in the browser app of release 0.4.0.
+// An account that was made in the browser app of the last release, which the service worker then replaces with this version.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BUNDLE, club, staticHost, until } from "./native.mjs";
@@ -13,9 +13,9 @@ test("it opens whole in this version, and its new backups can be restored", asyn
   await bea.send(ada.account, "An old message");
   await ada.run("message", "send", bea.account, "An old answer");
   await bea.sees("An old answer");
-  const phrase = await bea.writeBothPhrases();
+  const phrase = await bea.writePhrases();
   await bea.sent();
-  const version = () => bea.page.evaluate(() => caches.keys());
+  const version = () => bea.page.evaluate(async () => (await caches.keys()).filter((name) => name.startsWith("ourspace ")));
   const old = await version();
 
   host.bundle = BUNDLE;
