@@ -1,7 +1,8 @@
 // Converts HEIC and AVIF photos with the browser's own decoder, where it has one. In the browser app it also
 // shrinks large JPEGs, for which the node has too little memory and time.
-import { root } from "./app.js";
 
+// Only the browser app serves its pages below a folder. This is not taken from app.js, which imports this file.
+const IS_BROWSER_APP = new URL("../..", import.meta.url).pathname !== "/";
 // The largest canvas that every browser provides.
 const PIXELS = 16_000_000;
 const APP_PIXELS = 4_000_000;
@@ -28,12 +29,12 @@ export async function decodable(file) {
     .slice(4, 12)
     .text()
     .catch(() => "");
-  const isLarge = root && file.type === "image/jpeg" && file.size > LARGE_BYTES;
+  const isLarge = IS_BROWSER_APP && file.type === "image/jpeg" && file.size > LARGE_BYTES;
   const isHeif = /^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand);
   const image = (isLarge || isHeif) && canReadCanvas() && (await createImageBitmap(file).catch(() => undefined));
-  if (!image && isHeif && root) throw new Error(document.getElementById("said")?.dataset.heic);
+  if (!image && isHeif && IS_BROWSER_APP) throw new Error(document.getElementById("said")?.dataset.heic);
   if (!image) return file;
-  const scale = Math.min(1, Math.sqrt((root ? APP_PIXELS : PIXELS) / (image.width * image.height)));
+  const scale = Math.min(1, Math.sqrt((IS_BROWSER_APP ? APP_PIXELS : PIXELS) / (image.width * image.height)));
   const canvas = document.createElement("canvas");
   canvas.width = Math.max(1, image.width * scale);
   canvas.height = Math.max(1, image.height * scale);
