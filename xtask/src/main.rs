@@ -1,4 +1,4 @@
-//! Development tasks: `cargo xtask test`, `ci`, `tidy`, `compat`, `bench` and more.
+//! Development tasks: `cargo xtask test`, `ci`, `tidy`, `bench` and more.
 //!
 //! The single entry point for contributors and CI. It is not shipped, and no crate may depend
 //! on it.
@@ -11,7 +11,6 @@
 
 mod bench;
 mod ci;
-mod compat;
 mod cross;
 mod dist;
 mod fuzz;
@@ -71,12 +70,6 @@ const TASKS: &[Task] = &[
         arguments: "",
         about: "lint and type-check Python and JavaScript",
         run: scripts::run,
-    },
-    Task {
-        name: "compat",
-        arguments: "[PROGRAM...]",
-        about: "test against the released nodes, and compile their programs against today's API",
-        run: compat::run,
     },
     Task {
         name: "dist",

@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context as _, Result};
 
 use crate::{
-    compat, cross, no_arguments,
+    cross, no_arguments,
     peers::{Peers, Tier, debian},
     run::{self, command, output, succeed},
 };
@@ -138,16 +138,51 @@ pub(crate) fn for_package() -> Result<PathBuf> {
     env::var_os("OURSPACE_WEBAPP").map_or_else(build, |folder| Ok(folder.into()))
 }
 
+/// The last release's commit, and the variable that names its bundle for the browser tests.
+const RELEASE: &str = "8bbb0d1";
+const RELEASED_VARIABLE: &str = "OURSPACE_RELEASED_WEBAPP";
+
+/// The last release's bundle: the folder in the environment, or else one that is built once from the git history.
+fn released() -> Result<PathBuf> {
+    if let Some(folder) = env::var_os(RELEASED_VARIABLE) {
+        return fs::canonicalize(folder)
+            .with_context(|| format!("cannot find {RELEASED_VARIABLE}"));
+    }
+    let cache = run::cache()?.join(format!("release-{RELEASE}"));
+    let bundle = cache.join("webapp");
+    if bundle.exists() {
+        return Ok(bundle);
+    }
+    let source = cache.join("source");
+    let archive = cache.join("source.tar");
+    fs::create_dir_all(&source)?;
+    succeed(
+        command("git")
+            .args(["archive", RELEASE, "--output"])
+            .arg(&archive),
+    )
+    .context("the release is not in this clone: run `git fetch --unshallow`")?;
+    succeed(command("tar").arg("-xf").arg(&archive).current_dir(&source))?;
+    println!("building {RELEASE} into {} (once)", bundle.display());
+    let mut cargo = run::cargo();
+    cargo.args(["xtask", "webapp"]).current_dir(&source);
+    succeed(cargo.env("CARGO_TARGET_DIR", source.join("target")))?;
+    fs::rename(source.join("target/webapp"), &bundle)?;
+    fs::remove_file(archive)?;
+    fs::remove_dir_all(source)?;
+    Ok(bundle)
+}
+
 /// Runs the bundle's tests in real browsers, beside native nodes.
 pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
-    let released = compat::released_webapp()?;
+    let released = released()?;
     succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace", "--example", "lab"]))?;
     debian::require(debian::WEBKIT)?;
     let mut node = command("sh");
     Peers::install(Tier::Full)?.lend(&mut node)?;
     node.args(["-c", "\"$OURSPACE_PEERS/node22/bin/node\" --test --test-concurrency=1 --test-reporter=spec crates/webapp/tests/*.test.mjs"]);
-    node.env(compat::WEBAPP_VARIABLE, released);
+    node.env(RELEASED_VARIABLE, released);
     succeed(node.env("OURSPACE_WEBAPP", bundle).env(
         "OURSPACE_PROGRAM",
         run::target_dir()?.join("debug/ourspace"),

@@ -18,9 +18,6 @@ pub const MAX_FILE: u64 = 4 << 30;
 pub const SMALL_FILE: u64 = 16 << 20;
 /// The most files that one packet asks for.
 pub const MAX_WANTED: usize = 256;
-/// The largest outbox payload.
-pub const MAX_OUTBOX: usize = 40 * 1024;
-const OUTBOX_STEP: usize = 4 * 1024;
 
 /// The random ID of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -115,17 +112,9 @@ impl Packet {
     }
 }
 
-/// The outbox payload with these envelopes. The caller keeps it within [`MAX_OUTBOX`].
+/// The outbox payload with these envelopes. It needs no padding, because each envelope has its own.
 #[must_use]
 pub fn pack(envelopes: &[Vec<u8>]) -> Vec<u8> {
-    let mut payload = pack_unpadded(envelopes);
-    payload.resize(payload.len().next_multiple_of(OUTBOX_STEP), 0);
-    payload
-}
-
-/// The same without trailing zeros. Each envelope is padded anyway.
-#[must_use]
-pub fn pack_unpadded(envelopes: &[Vec<u8>]) -> Vec<u8> {
     let mut payload = vec![Type::Outbox as u8];
     for envelope in envelopes {
         let length = u16::try_from(envelope.len()).unwrap_or(u16::MAX);

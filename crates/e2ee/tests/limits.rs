@@ -348,6 +348,5 @@ fn a_reader_tries_at_most_four_entries_of_a_reordered_block() {
 #[test]
 fn limits_that_the_node_applies() {
     assert_eq!(chat::SMALL_FILE, 16_777_216);
-    assert_eq!(chat::MAX_OUTBOX, 40_960);
     assert_eq!(contact::MEMORY_KIB, 262_144);
 }

@@ -18,13 +18,12 @@ use ourspace_e2ee::{
 use crate::samples::{ACCOUNT, ID, MESSAGE, person, rng};
 
 #[test]
-fn an_outbox_is_padded_to_4_kib_and_ends_at_a_zero_length() {
+fn an_outbox_ends_at_a_zero_length() {
     let envelopes = [vec![1; 3], vec![2; 4_100]];
-    let padded = chat::pack(&envelopes);
-    assert_eq!(padded.len(), 8_192);
+    let mut padded = chat::pack(&envelopes);
+    padded.resize(8_192, 0);
     assert_eq!(chat::unpack(&padded).unwrap(), envelopes);
-    assert_eq!(chat::pack(&[]).len(), 4_096);
-    assert_eq!(chat::pack_unpadded(&envelopes[..1]), [6, 0, 3, 1, 1, 1]);
+    assert_eq!(chat::pack(&envelopes[..1]), [6, 0, 3, 1, 1, 1]);
     assert_eq!(chat::unpack(&[6, 0, 2, 1]), Err(Invalid::Format));
 }
 

@@ -233,12 +233,18 @@ impl Vectors {
         let ada = person("ada");
         let pair = [Key([2; 32])];
         let mut rng = rng();
+        // Feeds still hold outboxes that are padded to 4 KiB.
+        let padded = |envelopes: &[Vec<u8>]| {
+            let mut payload = chat::pack(envelopes);
+            payload.resize(payload.len().next_multiple_of(4_096), 0);
+            payload
+        };
         let mut pack = |batch: Batch| {
             let message = Message {
                 chat: Some(batch),
                 ..Message::default()
             };
-            chat::pack(&[
+            padded(&[
                 envelope::seal(&message, &pair, (ada.account, ID), &ada.device, &mut rng).unwrap(),
             ])
         };
@@ -247,7 +253,7 @@ impl Vectors {
         empty.messages[0].text.clear();
         for ((name, verdict), payload) in [
             (("outbox", "valid"), full.clone()),
-            (("empty outbox", "valid"), chat::pack(&[])),
+            (("empty outbox", "valid"), padded(&[])),
             (("truncated outbox", "format"), full[..100].to_vec()),
             (("outbox with an empty message", "content"), pack(empty)),
         ] {

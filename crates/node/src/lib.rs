@@ -33,7 +33,6 @@ pub mod background;
 pub mod blog;
 #[doc(hidden)]
 pub mod communities;
-mod compat;
 pub mod foreign;
 pub mod home;
 pub mod hosting;
@@ -47,6 +46,3 @@ pub mod recovery;
 pub mod sync;
 
 pub use home::{Home, HomeError};
-
-#[doc(hidden)]
-pub use crate::compat::root::*;

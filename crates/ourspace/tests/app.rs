@@ -443,9 +443,9 @@ fn settings_persist() {
         .find(|one| one["account"] == whom);
     assert_eq!(follow.unwrap()["quota"], 3_000_000_000_u64);
     guest.send("/do/block", &[("account", whom)]);
-    assert!(guest.page("/settings?tab=moderation").contains(whom));
+    assert!(guest.page("/settings?tab=preferences").contains(whom));
     guest.send("/do/unblock", &[("account", whom)]);
-    assert!(!guest.page("/settings?tab=moderation").contains(whom));
+    assert!(!guest.page("/settings?tab=preferences").contains(whom));
 }
 
 #[test]

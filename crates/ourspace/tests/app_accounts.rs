@@ -39,8 +39,16 @@ fn account_is_created_in_browser() {
     let guest = Guest::enter(first["app"].as_str().unwrap());
     assert!(guest.page("/").contains("action=\"/words\""));
     assert_eq!(guest.get("/settings").status, 303, "nothing else is there");
-    let typed = |password| [("name", &b"Ada"[..]), ("password", password)];
+    let typed = |password| {
+        [
+            ("name", &b"Ada"[..]),
+            ("password", password),
+            ("again", password),
+        ]
+    };
     assert_eq!(guest.upload("/words", &typed(b"")).status, 422);
+    let once = [("password", support::PASSWORD.as_bytes())];
+    assert_eq!(guest.upload("/words", &once).status, 422);
     // With setup open in two tabs, neither can create an account other than the one whose phrase it
     // shows.
     let begin = |password| {
@@ -49,8 +57,8 @@ fn account_is_created_in_browser() {
         assert_eq!(page, guest.page("/words"), "loaded anew");
         (after(&page, "name=\"account\" value=\"").to_owned(), page)
     };
-    let (old, _) = begin(b"other");
-    let (shown, words) = begin(b"secret");
+    let (old, _) = begin(b"another long password");
+    let (shown, words) = begin(support::PASSWORD.as_bytes());
     assert_eq!(guest.send("/made", &[("account", &old)]).status, 422);
     assert_eq!(words.matches("<li>").count(), 24, "two lists of twelve");
     assert_eq!(
@@ -59,7 +67,12 @@ fn account_is_created_in_browser() {
         "it goes on there"
     );
     assert!(!shell.home().exists(), "written before they were seen");
-    let made = guest.send("/made", &[("account", &shown)]);
+    assert_eq!(
+        guest.send("/made", &[("account", &shown)]).status,
+        422,
+        "no answers"
+    );
+    let made = guest.confirm_phrases();
     assert_eq!(made.status, 303, "{}", made.text());
     // The browser stays signed in, and the account is the one shown.
     assert!(guest.page("/").contains("id=\"composer\""));
@@ -76,7 +89,8 @@ fn account_is_created_in_browser() {
     let other = Shell::empty();
     let (_child, mut said) = beginning(&other);
     let guest = Guest::enter(said()["app"].as_str().unwrap());
-    let typed = |list| [("password", &b"x"[..]), ("list", list)];
+    let password = support::PASSWORD.as_bytes();
+    let typed = |list| [("password", password), ("again", password), ("list", list)];
     let send = |list| guest.upload("/return/words", &typed(list)).status;
     assert_eq!(send(b"no such words"), 422);
     assert_eq!(send(list.join(" ").as_bytes()), 303);

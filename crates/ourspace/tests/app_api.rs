@@ -68,9 +68,9 @@ fn api_supports_the_same_actions_as_the_app() {
     let silence = json!({ "kind": "word", "what": "found", "until": "2999-01-01T00:00:00.000Z" });
     done(&program, "POST /api/v1/muted", &silence);
     assert_eq!(get("/muted"), json!({ "muted": [silence] }));
-    assert!(guest.page("/settings?tab=moderation").contains("found"));
+    assert!(guest.page("/settings?tab=preferences").contains("found"));
     done(&program, "POST /api/v1/muted/end", &silence);
-    assert!(!guest.page("/settings?tab=moderation").contains("found"));
+    assert!(!guest.page("/settings?tab=preferences").contains("found"));
     let nobody = json!({ "kind": "account", "what": "somebody" }).to_string();
     assert_eq!(program.call("POST /api/v1/muted", "", &nobody).status, 400);
 

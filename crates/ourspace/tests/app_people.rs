@@ -39,7 +39,7 @@ fn bookmarks_and_mutes_apply_locally() {
     assert_eq!(button("/do/hide"), 303);
     assert!(!shown());
     let again = format!("post:{post}");
-    assert!(guest.page("/settings?tab=moderation").contains(&again));
+    assert!(guest.page("/settings?tab=preferences").contains(&again));
     guest.send("/settings/muted", &[("what", &again), ("again", "1")]);
     assert!(shown());
     let whom = [
@@ -59,7 +59,7 @@ fn bookmarks_and_mutes_apply_locally() {
     assert!(
         !shown()
             && guest
-                .page("/settings?tab=moderation")
+                .page("/settings?tab=preferences")
                 .contains(&author.account)
     );
     guest.send("/do/unmute", &whom[..1]);
@@ -168,14 +168,14 @@ fn subscribed_moderation_list_hides_replies() {
     guest.send("/do/show-anyway", &row[..1]);
     assert!(!thread().contains("sells pills"));
     // The settings list subscriptions and overrides, and can undo both.
-    let settings = guest.page("/settings?tab=moderation");
+    let settings = guest.page("/settings?tab=preferences");
     assert!(settings.contains("/do/unsubscribe") && settings.contains("/do/show-by-advice"));
     guest.send("/do/show-by-advice", &row[..1]);
     assert!(thread().contains("sells pills"));
     guest.send("/do/unsubscribe", &[("account", &judge.account)]);
     assert!(
         !guest
-            .page("/settings?tab=moderation")
+            .page("/settings?tab=preferences")
             .contains("/do/unsubscribe")
     );
 }

@@ -48,6 +48,7 @@ fn phrases_wait_encrypted_and_hold_back_the_receive_code() {
                 &[
                     ("name", b"Ada"),
                     ("password", PASSWORD.as_bytes()),
+                    ("again", PASSWORD.as_bytes()),
                     ("later", b"1")
                 ]
             )

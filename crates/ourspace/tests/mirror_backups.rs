@@ -151,7 +151,8 @@ fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
             "/return/mirror",
             &[
                 ("list", words.recovery.as_bytes()),
-                ("password", b"x"),
+                ("password", PASSWORD.as_bytes()),
+                ("again", PASSWORD.as_bytes()),
                 ("mirror", code.as_bytes()),
                 ("device", device.as_bytes()),
             ],

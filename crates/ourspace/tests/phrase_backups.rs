@@ -43,6 +43,7 @@ fn it_restores_posts_and_media_as_a_new_device() {
         ("file", &bytes[..]),
         ("list", phrases.recovery.as_bytes()),
         ("password", PASSWORD.as_bytes()),
+        ("again", PASSWORD.as_bytes()),
     ];
     let refusal = app.upload("/return/backup", &fields).text();
     assert!(refusal.contains("Your recovery phrase opens this backup"));

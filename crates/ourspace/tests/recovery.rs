@@ -109,7 +109,7 @@ fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages
     Guest::enter(&lost.app).send("/do/mute", &[("account", &muted), ("back", "/")]);
     let mut second = beside(phrases.restore().1, &bea);
     let has_all = |node: &Node| {
-        let page = Guest::enter(&node.app).page("/settings?tab=moderation");
+        let page = Guest::enter(&node.app).page("/settings?tab=preferences");
         follow_of(node, &quiet)["text_only"] == true
             && page.contains(&muted)
             && page.contains(&blocked)
@@ -323,16 +323,16 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
     let fields = |list: &str| {
         app.upload(
             "/return/recover",
-            &[("list", list.as_bytes()), ("password", PASSWORD.as_bytes())],
+            &[
+                ("list", list.as_bytes()),
+                ("password", PASSWORD.as_bytes()),
+                ("again", PASSWORD.as_bytes()),
+            ],
         )
     };
     assert!(fields(&codes[0]).text().contains("More codes are needed"));
     assert_eq!(fields(&list).status, 303);
-    assert_eq!(
-        app.send("/made", &[("account", text(&made["account"]))])
-            .status,
-        303
-    );
+    assert_eq!(app.confirm_phrases().status, 303);
     shell.run(&["peers", "--dial", &guardians[0].listen]).ok();
     until("the move", || {
         moved(&guardians[0], &ada.account)["successor"] == made["account"]

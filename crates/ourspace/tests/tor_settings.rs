@@ -73,7 +73,6 @@ fn the_switch_starts_a_helper_and_adds_the_address_to_the_record() {
         locations(&node) == json!(["https://ada.example/", url])
     });
     assert!(link(&node).ends_with(".onion"));
-    assert!(!text(&node.shell.json(&["invite", "--no-onion"])["link"]).contains("onion"));
     assert!(problem(&node, "network").contains("The Tor network cannot be reached"));
     let page = guest.get("/network");
     assert!(page.text().contains(&url) && page.text().contains("cannot be reached"));
@@ -266,12 +265,15 @@ fn tor_only_is_a_choice_at_the_first_run() {
     );
     guest.upload(
         "/words",
-        &[("tor_only", b"1"), ("password", PASSWORD.as_bytes())],
+        &[
+            ("tor_only", b"1"),
+            ("password", PASSWORD.as_bytes()),
+            ("again", PASSWORD.as_bytes()),
+        ],
     );
     let words = guest.page("/words");
     assert!(words.contains("Tor-only") && guest.page("/new").contains(r#"value="1" checked"#));
-    let account = after(&words, "name=\"account\" value=\"");
-    assert_eq!(guest.send("/made", &[("account", account)]).status, 303);
+    assert_eq!(guest.confirm_phrases().status, 303);
     let started = next();
     schema::holds("serve", &started);
     assert!(text(&started["listen"][0]).starts_with("/onion3/") && started["listen"][1].is_null());

@@ -193,12 +193,6 @@ pub(crate) fn onion(address: &Multiaddr) -> Option<Onion> {
     }
 }
 
-/// The onion service that a multiaddr leads to, if it does.
-#[must_use]
-pub fn onion_of_address(address: &str) -> Option<Onion> {
-    onion(&address.parse().ok()?)
-}
-
 /// The address of the node behind an onion service.
 pub(crate) fn of_onion(onion: Onion) -> Multiaddr {
     Protocol::Onion3((onion.to_bytes(), PEER_PORT).into()).into()

@@ -64,7 +64,7 @@ mod tor_transport;
 mod transport;
 mod websocket_transport;
 
-pub use address::{check_address, external_addresses, onion_of_address};
+pub use address::{check_address, external_addresses};
 pub use config::{Budget, Clock, Config, Ipfs, Switches};
 pub use dht::wire::first_dht_message;
 #[cfg(not(target_os = "wasi"))]

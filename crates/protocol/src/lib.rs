@@ -15,7 +15,6 @@ pub mod backoff;
 pub mod call;
 pub mod carrier;
 pub mod cbor;
-mod compat;
 pub mod contact;
 pub mod dag;
 pub mod delta;

@@ -49,11 +49,11 @@ pub fn network_summary(
     }
 }
 
-/// The link of [`of`] in the form that release 0.1.0 reads.
+/// The link with only IP addresses.
 ///
 /// Beside the node's own addresses it has those of the user's mirror, which works while the node is
 /// offline, and of IPFS peers, for a friend whose bootstrap hosts do not respond.
-pub fn without_onion(account: Account, node: &NetworkView) -> Link {
+fn without_onion(account: Account, node: &NetworkView) -> Link {
     let own = own_addresses(node);
     let lists = [
         (&own, &[0, 2, 3, 6][..]),

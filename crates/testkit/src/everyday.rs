@@ -12,7 +12,7 @@ pub const ACTIONS: [&str; 6] = ["post", "like", "repost", "message", "follow", "
 pub const PAGES: [&str; 17] = [
     "/",
     "/?feed=Photos",
-    "/settings?tab=system",
+    "/settings?tab=advanced",
     "/alerts",
     "/people",
     "/friends",

@@ -19,7 +19,6 @@
 //! frontend       what the Mastodon API shares with the app
 //! uploads        resumable uploads, for the pages and the API
 //! import_export  progress of a background import or export
-//! compat         replaced public items of release 0.1.0
 //! ```
 //!
 //! The site and the app never share an origin: `site` serves pages written by a feed's author,
@@ -33,7 +32,6 @@
 mod api;
 mod assets;
 mod auth;
-mod compat;
 mod conn_limit;
 mod explain;
 mod explain_connections;
@@ -63,8 +61,6 @@ mod view;
 #[doc(hidden)]
 pub use api::schemas::api_schemas;
 pub use auth::{Hosts, Key};
-#[doc(hidden)]
-pub use compat::*;
 pub use explain::{Explain, Finding};
 #[doc(hidden)]
 pub use mirror_site::MirrorSite;

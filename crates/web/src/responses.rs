@@ -43,15 +43,6 @@ pub struct Follows {
 pub struct Invitation<'a> {
     #[serde(flatten)]
     pub invite: &'a NamedInvite,
-    /// An invitation in English, with your name and the link.
-    pub text: &'a str,
-}
-
-// Release 0.3.0 constructs `Invitation`, so that cannot get another field.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct WebInvitation<'a> {
-    #[serde(flatten)]
-    pub invite: &'a NamedInvite,
     /// The link to send: a web URL if you have a website, and otherwise `link`.
     pub url: &'a str,
     /// An invitation in English, with your name and the link.

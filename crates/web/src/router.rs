@@ -62,7 +62,7 @@ impl AppRouter {
     }
 
     /// Serves the setup pages for the data directory at `home`. The returned channel signals that
-    /// the account was created; then call [`serve_app`](Self::serve_app).
+    /// the account was created; then call [`serve_shared`](Self::serve_shared).
     pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
         self.begin_with(home, clock, None)
     }
@@ -96,11 +96,6 @@ impl AppRouter {
     pub fn set_key(&mut self, key: Key) {
         self.close();
         self.auth.key = key;
-    }
-
-    /// Starts serving the app.
-    pub fn serve_app(&self, site: Arc<Site>, node: Node) {
-        self.serve_shared(site, Arc::new(node));
     }
 
     /// Stops serving pages, and releases the node.

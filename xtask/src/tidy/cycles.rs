@@ -48,10 +48,6 @@ fn graph(modules: &[Module]) -> Graph {
             let Some((from, to)) = beside(&module.path, &target) else {
                 continue;
             };
-            // `compat` re-exports items under their old names, back into their modules.
-            if to == ["compat"] {
-                continue;
-            }
             let location = format!("{}:{}", module.file, mention.line);
             graph.entry(to.clone()).or_default();
             graph.entry(from).or_default().entry(to).or_insert(location);

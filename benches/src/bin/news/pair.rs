@@ -18,7 +18,7 @@ use ourspace_node::{
     sync::{
         follows::{AccountOptions, follow},
         mirror::Served,
-        network::{Input, NodeEvent, Parts, Runtime},
+        network::{Adapters, Input, NodeEvent, Runtime},
     },
 };
 use ourspace_p2p::{Config, Event, Ipfs, Node, Switches, Task};
@@ -108,7 +108,7 @@ async fn start(folder: &Path, name: &str, host: &str) -> Result<(BenchNode, Stri
         },
         ..Config::alone(sha256(name.as_bytes()), Arc::new(now))
     })?;
-    let parts = Parts {
+    let parts = Adapters {
         home: Arc::clone(&home),
         push: Arc::new(node.clone()),
         transports: vec![Arc::new(node.clone())],

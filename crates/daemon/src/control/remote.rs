@@ -177,7 +177,6 @@ impl Daemon for Remote {
         self.try_ask(&Request::Phone)
     }
 
-    /// A node of an earlier release does not know the request.
     fn health(&self) -> Vec<ServiceHealth> {
         self.try_ask(&Request::Health).unwrap_or_default()
     }

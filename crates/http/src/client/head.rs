@@ -37,13 +37,7 @@ pub struct Head {
     pub retry_after: Option<Duration>,
 }
 
-impl Head {
-    /// Whether the status is 2xx, including partial content.
-    #[must_use]
-    pub const fn is_success(&self) -> bool {
-        matches!(self.status, 200..=299)
-    }
-}
+impl Head {}
 
 /// Parses the headers of a response from `url`.
 pub(super) fn read(status: u16, url: Url, headers: &HeaderMap, now: Timestamp) -> Head {

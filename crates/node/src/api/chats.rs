@@ -165,9 +165,4 @@ impl Snapshot<'_> {
         }
         Ok(all)
     }
-
-    /// Whether an account's feed is stored only because it shares a group with the user.
-    pub fn is_followed_for_group(&self, account: Account) -> Result<bool, ReadError> {
-        Ok(self.reader.private()?.is_chat_member(account)? && self.is_internal_follow(account)?)
-    }
 }

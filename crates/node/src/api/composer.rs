@@ -340,11 +340,6 @@ impl<'n> Composer<'n> {
         self.syntax = Syntax::Plain;
     }
 
-    /// Leaves the link card out of its copy on Bluesky.
-    pub fn omit_card(&mut self) {
-        self.copying.no_card = true;
-    }
-
     /// What each other network would get. Nothing is published, and no network is contacted.
     ///
     /// # Errors

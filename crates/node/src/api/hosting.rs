@@ -1,6 +1,5 @@
 //! Always-on mirrors: using one, and being one.
 
-use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     host::{
@@ -18,8 +17,7 @@ use serde::de::DeserializeOwned;
 use super::{Node, Wake};
 use crate::{
     hosting::{
-        HostCall, HostError, HostPairing, HostState, HostingView, HttpsStatus, NewHost,
-        NodeAddresses,
+        HostCall, HostError, HostPairing, HostState, HostingView, HttpsStatus, NodeAddresses,
         backup_files::Backups,
         client::{self, Host},
         handles, rendezvous, server, status,
@@ -52,23 +50,6 @@ impl Node {
             hosts,
             mirror,
         })
-    }
-
-    /// Pairs with a mirror. With `contacts`, it learns the user's friends and contacts, and keeps
-    /// their messages.
-    ///
-    /// # Errors
-    /// [`HostError`]; the code can then be tried again.
-    pub fn add_host(&self, code: &str, contacts: bool) -> Result<(), HostError> {
-        block_on(self.hosts().add(
-            code,
-            NewHost {
-                contacts,
-                backup: self.hosts().suggests_backup()?,
-                handle: None,
-                replace: false,
-            },
-        ))
     }
 
     /// Discards the mirrors' last responses, so that the running node asks them again.

@@ -162,7 +162,4 @@ pub use crate::people::moderation::{
     block_lists::{Listing, Subject},
     lists::{LIST_MEMBERS, LIST_NAME_CHARS, Lists},
 };
-
-#[doc(hidden)]
-pub use crate::compat::api::*;
 pub use nostr::NostrAccount;

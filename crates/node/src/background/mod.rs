@@ -22,7 +22,7 @@ use std::{sync::Arc, time::Duration};
 
 use ourspace_platform::{IN_BROWSER, task::offload};
 use ourspace_protocol::seams::BoxFuture;
-use tokio::{sync::broadcast::Receiver, task::JoinSet, time::sleep};
+use tokio::sync::broadcast::Receiver;
 use tokio_util::sync::CancellationToken;
 
 use crate::{api::Node, sync::network::NodeEvent};
@@ -62,43 +62,6 @@ pub enum BackgroundCheck {
 }
 
 impl Node {
-    /// Runs every [`BackgroundCheck`] until `stop`, for a program that has no supervisor.
-    pub async fn run_background_checks(self, stop: CancellationToken) {
-        use BackgroundCheck::{
-            Account, Alerts, Backups, Connections, Drafts, Export, Friends, Hosts, Names, Payments,
-            Website,
-        };
-        let node = Arc::new(self);
-        let mut tasks = JoinSet::new();
-        let stop = stop.child_token();
-        let _cancel = stop.clone().drop_guard();
-        for check in [
-            Payments,
-            Names,
-            Friends,
-            Export,
-            Account,
-            Backups,
-            Hosts,
-            Alerts,
-            Connections,
-            Drafts,
-            Website,
-        ] {
-            let node = Arc::clone(&node);
-            let stop = stop.clone();
-            tasks.spawn(async move {
-                while tokio::spawn(Arc::clone(&node).run_check(check, stop.clone()))
-                    .await
-                    .is_err()
-                {
-                    sleep(FRIEND_INTERVAL).await;
-                }
-            });
-        }
-        tasks.join_all().await;
-    }
-
     /// Runs one check until `stop`. Its state is in the store, so it can be restarted after a panic.
     pub async fn run_check(self: Arc<Self>, check: BackgroundCheck, stop: CancellationToken) {
         let Some(events) = self.daemon().events() else {

@@ -18,12 +18,8 @@ use url::Url;
 
 /// Lists the other files, as `sha256sum` does. Its hash is that of the bundle.
 const MANIFEST: &str = "SHA256SUMS";
-/// The bundle's places in the packages, relative to the program's folder. The second is that of 0.4.0.
-const PLACES: [&str; 3] = [
-    "../share/ourspace-webapp",
-    "../share/ourspace/webapp",
-    "webapp",
-];
+/// The bundle's places in the packages, relative to the program's folder.
+const PLACES: [&str; 2] = ["../share/ourspace-webapp", "webapp"];
 const URL_BYTES: usize = 300;
 
 #[derive(Debug, thiserror::Error)]

@@ -464,6 +464,3 @@ fn keep_oldest(mut current: Follows, changes: &mut Follows, now: Millis) {
             .map(|(who, row)| (who, Stamped { written, ..row })),
     );
 }
-
-#[doc(hidden)]
-pub use crate::compat::follows::*;

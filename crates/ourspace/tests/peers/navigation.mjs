@@ -24,7 +24,7 @@ async function refused(selector, value, reason) {
   assert.match(await page.textContent(`#${id}`), reason);
   assert.equal(await page.inputValue(selector), value);
 }
-await go("/settings?tab=system");
+await go("/settings?tab=advanced");
 assert.deepEqual(await page.locator(".tabs a").allTextContents(), ["Profile", "Preferences", "Account", "Recovery", "Advanced"]);
 await follow("Mirror");
 await refused("[name=code]", "nonsense", /pairing code/);
@@ -45,16 +45,6 @@ await page.waitForURL(/help\/keep-your-account/);
 await inspect(page, "manual");
 await go("/help");
 assert.deepEqual(await page.locator("h2.section").allTextContents(), ["Guide", "How-to", "Reference"]);
-
-// Every released page still exists, or redirects to a page and a heading.
-const released = [
-  "getting-started posting blog following finding-people friends messages group-chats feeds other-networks payments names browser-app",
-  "phone devices backup-and-recovery mirror hosting-and-import apps networking tor gittorrent privacy limits troubleshooting",
-].flatMap((names) => names.split(" "));
-for (const name of released) {
-  await go(`/help/${name}`);
-  assert.equal(await page.locator(`.manual ${new URL(page.url()).hash || "h1"}`).count(), 1, name);
-}
 
 // Every link into the manual, from the app or from the manual itself, leads to a page and a heading, and every image exists.
 const { count, imageCount, broken } = await page.evaluate(async () => {

@@ -51,8 +51,8 @@ link=$("$PROGRAM" open --no-browser -- --local --no-tox | tail -n 1)
 app=${link%/enter/*}
 browser() { curl -fsSL -b "$HOME/jar" -c "$HOME/jar" -H "Origin: $app" "$@"; }
 browser "$link" >/dev/null
-account=$(browser -F password=test "$app/words" | grep -oE '0x[0-9a-fA-F]{40}')
-browser -d "account=$account" "$app/made" | grep 'Start at login' >/dev/null
+password='insecure test password'
+browser -F "password=$password" -F "again=$password" -F later=1 "$app/words" | grep 'Start at login' >/dev/null
 browser -d on=true "$app/settings/startup" >/dev/null
 report app
 grep -c '"--local" "--no-tox"$' "$HOME"/.config/systemd/user/*.service

@@ -7,7 +7,6 @@
 //! - A link that its mirror has closed admits nobody, and nobody reads what preceded their join.
 //! - A banned member of a private community reads nothing from a device that knew of the ban, and the others read on.
 //!
-//! Only commands are used, so `cargo xtask compat` can show that the first two checks fail on release 0.4.0.
 
 mod checks;
 mod club;

@@ -271,6 +271,21 @@ impl Guest {
         ];
         self.ask(&format!("POST {path}"), &headers, &body)
     }
+
+    /// Passes the check that the phrases on the setup page were written down, which creates the account.
+    pub(crate) fn confirm_phrases(&self) -> Reply {
+        let page = self.page("/words");
+        let words = page
+            .split("<li>")
+            .skip(1)
+            .map(|rest| rest.split('<').next().unwrap());
+        let names = ["recovery", "successor"]
+            .map(|phrase| (1..=12).map(move |number| format!("{phrase}-{number}")));
+        let names = Vec::from_iter(names.into_iter().flatten());
+        let mut fields = Vec::from_iter(names.iter().map(String::as_str).zip(words));
+        fields.push(("account", after(&page, "name=\"account\" value=\"")));
+        self.send("/made", &fields)
+    }
 }
 
 /// The text from the first occurrence of `text` to the next double quote.

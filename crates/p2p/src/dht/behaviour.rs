@@ -246,7 +246,7 @@ impl Behaviour {
             Request::FindNodesAt { target, .. } if target == position(&self.own) => {
                 message.key = self.own.to_bytes();
             }
-            // Releases up to 0.4.0 ignore the position.
+            // Kademlia requests carry a key, so find one whose hash is near the position.
             Request::FindNodesAt { target, bits } => {
                 let cached = self.keys.iter().find(|(known, _)| *known == target);
                 let key = cached.map_or_else(|| target.approximate_key(bits), |(_, key)| *key);

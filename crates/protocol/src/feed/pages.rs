@@ -1,11 +1,11 @@
 //! Content-defined pagination of sorted entries.
 //!
-//! Entry IDs determine page boundaries ([`ItemId::ends_page`]), so the boundaries do not depend on
+//! Entry IDs determine page boundaries ([`ends_page`](super::model::ItemId::ends_page)), so the boundaries do not depend on
 //! insertion order. A *run* is the entries between two such boundaries. A run that exceeds the
 //! count or weight limit is split further, from its start. A page is named by the key of its first
 //! entry.
 
-use super::model::{Item, ItemId, ItemKey, Tombstone};
+use super::model::{Item, ItemKey, Tombstone};
 use crate::limits;
 
 /// An entry in a paginated list.
@@ -108,15 +108,6 @@ impl List {
         } else {
             Self::Reactions
         }
-    }
-}
-
-/// The smallest possible key.
-#[must_use]
-pub fn first_key() -> ItemKey {
-    ItemKey {
-        date: 0,
-        id: ItemId([0; 10]),
     }
 }
 

@@ -20,6 +20,3 @@ pub mod referrals;
 pub mod rng;
 pub mod rows;
 pub mod upkeep;
-
-#[doc(hidden)]
-pub use crate::compat::machine::*;

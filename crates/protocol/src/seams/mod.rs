@@ -52,6 +52,3 @@ pub use web::{Web, WebAnswer, WebAsk, WebError};
 
 /// The runtime-independent return type of the I/O traits' async methods.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
-
-#[doc(hidden)]
-pub use crate::compat::seams::*;

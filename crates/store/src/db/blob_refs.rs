@@ -50,7 +50,7 @@ fn volume_of(conn: &Connection, cid: Cid) -> Result<Option<i64>, StoreError> {
 }
 
 /// Whether any feed or community references a file.
-pub(crate) fn is_used(conn: &Connection, cid: Cid) -> Result<bool, StoreError> {
+fn is_used(conn: &Connection, cid: Cid) -> Result<bool, StoreError> {
     let mut find = conn.prepare_cached(
         "SELECT 1 FROM file_use WHERE digest = ? AND uses > 0
          UNION ALL SELECT 1 FROM community_file WHERE cid = ? AND bytes IS NOT NULL",

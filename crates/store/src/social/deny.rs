@@ -4,11 +4,7 @@ use ourspace_protocol::{account::Account, dag::Cid, hash::sha256};
 use rusqlite::{Connection, params};
 
 use crate::{
-    db::{
-        blob_refs::{int, is_used},
-        reader::Reader,
-        writer::Writer,
-    },
+    db::{blob_refs::int, reader::Reader, writer::Writer},
     error::StoreError,
 };
 
@@ -104,14 +100,6 @@ impl Writer<'_> {
         };
         self.conn.execute(sql, [name])?;
         Ok(())
-    }
-
-    /// Whether any stored feed references a file.
-    ///
-    /// # Errors
-    /// [`StoreError`] on a database error.
-    pub fn is_file_used(&self, cid: Cid) -> Result<bool, StoreError> {
-        is_used(self.conn, cid)
     }
 
     /// Whether an account's feed references a file, and whether any other feed does.

@@ -25,7 +25,7 @@ use super::{
     read::page,
     write::File,
 };
-use crate::responses::{Mutes, PeopleList, PeopleLists, WebInvitation};
+use crate::responses::{Invitation, Mutes, PeopleList, PeopleLists};
 use crate::uploads::Upload;
 
 /// A profile update. Omitted fields are unchanged; null or empty ones are cleared.
@@ -287,7 +287,7 @@ pub(super) fn invite(call: &ApiCall) -> Result<Answer, Problem> {
         .web_links(node.account())?
         .invite(&invite.invite.link);
     let text = crate::explain::Explain::english().invitation(node, &url)?;
-    Answer::of(&WebInvitation {
+    Answer::of(&Invitation {
         invite: &invite,
         url: &url,
         text: &text,

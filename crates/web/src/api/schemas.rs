@@ -133,7 +133,7 @@ const SHARED: &[Entry] = schemas! {
     /// ourspace import --json. What an import did; with --dry-run, what it would do.
     "import" as ImportReport: api::ReviewedImport;
     /// Output of `ourspace invite --json`. The invite link that others use to follow this account.
-    "invite" as Invite: responses::WebInvitation<'_>;
+    "invite" as Invite: responses::Invitation<'_>;
     /// Output of `ourspace invite create --json`. A new invitation.
     "invite-create" as NewInvitation: api::NewInvitation;
     /// Output of `ourspace invite list --json`. The open links, oldest first.

@@ -70,22 +70,6 @@ static IMAGES: &[(&str, &[u8])] = images![
     "timeline.jpg"
 ];
 
-/// The names of released pages that no longer exist, each with the place of its content.
-const MOVED: &[(&str, &str)] = &[
-    ("getting-started", "start"),
-    ("posting", "post"),
-    ("following", "friends#follow-someone"),
-    ("finding-people", "friends#follow-someone"),
-    ("group-chats", "messages#groups"),
-    ("feeds", "start#lists-feeds-and-bookmarks"),
-    ("names", "blog#use-a-domain-name"),
-    ("browser-app", "phone"),
-    ("backup-and-recovery", "keep-your-account"),
-    ("mirror", "start-a-club"),
-    ("hosting-and-import", "import"),
-    ("privacy", "security"),
-];
-
 #[derive(Template)]
 #[template(path = "help.html")]
 struct Page {
@@ -132,9 +116,6 @@ fn title(markdown: &str) -> &str {
 
 pub(super) async fn page(request: PageRequest, name: Option<Path<String>>) -> Response {
     let name = name.map(|Path(name)| name);
-    if let Some((_, place)) = MOVED.iter().find(|page| name.as_deref() == Some(page.0)) {
-        return go(&format!("/help/{place}"));
-    }
     request
         .answer(move |request| {
             let markdown = name
@@ -169,10 +150,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_unique_across_parts_and_redirects() {
+    fn names_are_unique_across_parts() {
         let pages = parts().into_iter().flat_map(|part| part.1);
         let mut names = BTreeSet::new();
-        for (name, _) in pages.chain(MOVED) {
+        for (name, _) in pages {
             assert!(names.insert(*name), "{name}");
         }
     }

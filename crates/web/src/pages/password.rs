@@ -24,14 +24,17 @@ pub(super) struct Change {
     again: Zeroizing<String>,
 }
 
-/// Checks a new account's password. Programs written for release 0.1.0 send it once, and pass.
+/// Checks that a new account's password was typed twice, and is strong enough. The browser app has no password.
 pub(super) fn check_new(form: &Form) -> Result<(), PageError> {
-    match form.field("again") {
-        Some(again) if again != form.text("password") => Err(PageError::known("password-differs")),
-        Some(again) if crate::ON_DESKTOP && Strength::of(again) == Strength::TooWeak => {
-            Err(PageError::known("password-too-weak"))
-        }
-        _ => Ok(()),
+    let password = form.text("password");
+    if !crate::ON_DESKTOP {
+        Ok(())
+    } else if form.text("again") != password {
+        Err(PageError::known("password-differs"))
+    } else if Strength::of(password) == Strength::TooWeak {
+        Err(PageError::known("password-too-weak"))
+    } else {
+        Ok(())
     }
 }
 

@@ -30,12 +30,12 @@ struct Question {
 
 impl Check {
     /// Asks for one word from each half of each phrase. The account picks them, so a reload asks for
-    /// the same ones. Programs written for release 0.1.0 send no answers, and pass.
+    /// the same ones. `answers` is `None` until the form is sent.
     pub(super) fn new(
         account: Account,
         [own, successor]: [&Mnemonic; 2],
         words: Locale,
-        answers: &BTreeMap<String, String>,
+        answers: Option<&BTreeMap<String, String>>,
     ) -> Self {
         let mut picks = account.0.into_iter().map(usize::from);
         let phrases = [
@@ -48,12 +48,12 @@ impl Check {
                 let at = start + pick % half;
                 let field = format!("{name}-{}", at + 1);
                 let answer = answers
-                    .get(&field)
+                    .and_then(|all| all.get(&field))
                     .map(|text| text.trim().to_lowercase())
                     .unwrap_or_default();
                 Question {
                     number: at + 1,
-                    is_wrong: !answers.is_empty() && answer != phrase[at],
+                    is_wrong: answers.is_some() && answer != phrase[at],
                     field,
                     answer,
                 }

@@ -100,9 +100,10 @@ async fn check(request: PageRequest, Form(answers): Form<Fields>) -> Response {
             let Some(phrases) = &*shown else {
                 return Ok(go("/phrases"));
             };
-            let mut check = Check::new(request.own(), phrases.each_ref(), request.words, &answers);
+            let answers = Some(&answers).filter(|all| !all.is_empty());
+            let mut check = Check::new(request.own(), phrases.each_ref(), request.words, answers);
             check.urls = ("/phrases/check", "/phrases");
-            if answers.is_empty() {
+            if answers.is_none() {
                 return html(&check);
             }
             if check.has_mistake() {

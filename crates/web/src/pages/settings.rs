@@ -129,13 +129,7 @@ impl Page {
 
 pub(super) fn settings(request: &PageRequest, Query(open): Query<Open>) -> PageResult {
     let snapshot = request.snapshot()?;
-    // Links of earlier releases name other tabs.
-    let tab = match open.tab.as_deref() {
-        None => "profile",
-        Some("moderation") => "preferences",
-        Some("system") => "advanced",
-        Some(tab) => tab,
-    };
+    let tab = open.tab.as_deref().unwrap_or("profile");
     let view = request.view(&snapshot)?;
     let mut shell = request.shell(&view, "settings", request.words.t("settings"))?;
     shell.banners.problems = request.problems();

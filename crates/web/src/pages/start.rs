@@ -213,7 +213,7 @@ async fn check(
             draft.account,
             [&draft.own, &draft.successor],
             words,
-            &BTreeMap::new(),
+            None,
         )),
         None => outdated(words),
     }
@@ -242,7 +242,7 @@ async fn make(
                 draft.account,
                 [&draft.own, &draft.successor],
                 words,
-                &seen.answers,
+                Some(&seen.answers),
             )
         });
     if let Some(check) = check.filter(Check::has_mistake) {

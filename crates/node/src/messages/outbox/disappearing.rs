@@ -93,7 +93,7 @@ impl Outbox<'_, '_> {
                 slot.positions.push(positions);
             }
             if !envelopes.is_empty() {
-                carrier.payload = chat::pack_unpadded(&envelopes);
+                carrier.payload = chat::pack(&envelopes);
                 self.changed.insert(number, carrier);
                 self.slots.insert(number, slot);
             }
@@ -138,7 +138,7 @@ impl Outbox<'_, '_> {
         self.changed.insert(
             number,
             Carrier {
-                payload: chat::pack_unpadded(&[]),
+                payload: chat::pack(&[]),
                 files,
             },
         );
@@ -166,7 +166,7 @@ impl Outbox<'_, '_> {
         let mut carrier = self.carrier(number)?;
         carrier
             .payload
-            .extend(chat::pack_unpadded(&[sealed]).into_iter().skip(1));
+            .extend(chat::pack(&[sealed]).into_iter().skip(1));
         let slot = self.slots.entry(number).or_default();
         if carrier.payload.len() > limit {
             slot.is_open = false;

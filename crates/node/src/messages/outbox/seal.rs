@@ -129,7 +129,7 @@ impl Outbox<'_, '_> {
             is_small,
             ..Slot::default()
         })?;
-        let payload = chat::pack_unpadded(&[self.seal(number, readers, items, &paired.keys)?]);
+        let payload = chat::pack(&[self.seal(number, readers, items, &paired.keys)?]);
         self.changed.insert(
             number,
             Carrier {

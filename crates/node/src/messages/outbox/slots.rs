@@ -81,7 +81,7 @@ pub(in crate::messages) fn carrier_ids(
 }
 
 pub(in crate::messages) fn empty() -> Carrier {
-    Carrier::new(chat::pack_unpadded(&[]))
+    Carrier::new(chat::pack(&[]))
 }
 
 pub(super) fn reader_tag(reader: &Reader) -> u64 {

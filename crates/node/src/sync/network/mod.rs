@@ -29,6 +29,3 @@ pub use resolver::{Found, ResolverKind, resolve};
 pub use runtime::Runtime;
 pub use streaming::{Player, Playing};
 pub use transfers::{NEWS, TOR, Transfer, Transfers};
-
-#[doc(hidden)]
-pub use crate::compat::network::*;

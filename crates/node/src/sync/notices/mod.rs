@@ -25,6 +25,3 @@ pub use thread::{
 pub(crate) use thread::{filtered_thread, in_order, is_truncated};
 pub use view::{NotificationView, count_unread, item, mark_read, notifications, unread};
 pub(crate) use view::{READ, filtered, filtered_unread};
-
-#[doc(hidden)]
-pub use crate::compat::notices::*;

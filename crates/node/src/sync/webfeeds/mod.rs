@@ -30,6 +30,3 @@ pub use error::WebFeedError;
 pub use follow::{WebFeedOptions, WebFeedView, follow, list_all, options_of, reconcile, unfollow};
 pub(crate) use person::account_at;
 pub use poll::{Polled, due, episodes, poll};
-
-#[doc(hidden)]
-pub use crate::compat::webfeeds::*;

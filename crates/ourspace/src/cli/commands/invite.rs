@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::sync::connectivity::Invite;
-use ourspace_web::responses::WebInvitation;
+use ourspace_web::responses::Invitation;
 
 use super::{Outcome, invitation};
 use crate::cli::{context::Context, format::push, qr};
@@ -23,9 +23,6 @@ pub(crate) struct Arguments {
     /// Save the invite link as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
-    /// Leave out your onion address, for a friend whose OurSpace is too old to read it
-    #[arg(long)]
-    no_onion: bool,
     /// Print the public link with your name and how to get started
     #[arg(long)]
     text: bool,
@@ -38,10 +35,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let node = context.read_only_node()?;
     let network = control::network(&context.home)?;
-    let link = match arguments.no_onion {
-        true => invite_link::without_onion(node.account(), &network).to_string(),
-        false => invite_link::of(node.account(), &network).to_string(),
-    };
+    let link = invite_link::of(node.account(), &network).to_string();
     let invite = node.named_invite(
         Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors),
     )?;
@@ -64,7 +58,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         );
     }
     let invitation = ourspace_web::Explain::english().invitation(&node, link)?;
-    let value = WebInvitation {
+    let value = Invitation {
         invite: &invite,
         url: link,
         text: &invitation,
