@@ -57,8 +57,6 @@ pub enum Reason {
     Busy,
     /// The callee is Tor-only.
     Unavailable,
-    /// The client that has answered takes only Tox calls.
-    UseTox,
     /// Another of the callee's devices has dealt with it.
     Elsewhere,
     Failed,

@@ -55,9 +55,6 @@ pub struct Extension {
     /// Only in an outbox.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<Signal>,
-    /// Only in a connection's first packet: whether the sender takes WebRTC calls.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub webrtc: bool,
 }
 
 /// The state of a conversation that the user's devices share. Each field's greatest value counts.

@@ -15,7 +15,7 @@ const MARKER: &str = "?invite=";
 const MINUTE: Millis = 60_000;
 /// The longest name of an inviter, in bytes.
 const MAX_INVITER: usize = 60;
-/// Precedes the name of a community. It is not UTF-8, so release 0.4.0 does not take the link for a group's.
+/// Precedes the name of a community. It is not UTF-8, so no group's name starts with it.
 const COMMUNITY: u8 = 0xff;
 const PRIVATE_COMMUNITY: u8 = 0xfe;
 /// The longest link that is put together from wrapped lines.

@@ -119,10 +119,10 @@ fn an_empty_extension_is_left_out_of_a_packet() {
         more: Default::default(),
     };
     assert!(serde_json::to_value(&packet).unwrap().get("more").is_none());
-    packet.more.webrtc = true;
+    packet.more.prekey = vec![1];
     assert_eq!(
-        serde_json::to_value(&packet).unwrap()["more"]["webrtc"],
-        true
+        serde_json::to_value(&packet).unwrap()["more"]["prekey"],
+        "AQ"
     );
 }
 

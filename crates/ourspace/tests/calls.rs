@@ -76,13 +76,11 @@ fn a_call_is_answered_restarted_and_recorded_and_no_address_is_stored() {
     at_bea.reports("ringing");
     at_bea.act("hang_up", "");
     at_ada.reports("declined");
-    // A client that knows only Tox calls has the caller try that, and leaves no record.
     at_ada.describe("call", &bea.account, "sdp-offer");
     at_bea.reports("ringing");
+    // An answer without a description leaves the call ringing.
     at_bea.act("answer", "");
-    at_ada.reports("use_tox");
-    at_ada.describe("call", &bea.account, "sdp-offer");
-    at_bea.reports("ringing");
+    at_bea.reports("needs_webrtc");
     drop(at_ada);
     at_bea.reports("missed");
     records(&ada, &bea, &["Call", "Declined call", "Unanswered call"]);

@@ -75,20 +75,16 @@ fn the_app_has_its_own_certificate_and_origin_and_invitations_lead_there() {
             "{url}"
         );
     }
-    let invitation = ada.shell.json(&["invite", "create", "--phone"]);
-    let link = text(&invitation["link"]);
-    assert!(
-        link.starts_with(&format!("{app}/#ourspace:0x")) && link.contains("~ourspace-mirror:"),
-        "{link}"
-    );
     assert_eq!(
-        node().shell.json(&["invite", "show", link])["display_name"],
-        "ada"
+        ada.shell.json(&["host"])["hosts"][0]["app"],
+        format!("{app}/")
     );
 
     // The operator checks the app on the mirror itself, which has no account.
     mirror.shell.env.push(("SSL_CERT_FILE", "root.pem".into()));
-    let report = mirror.shell.json(&["verify", link, "--app-dir", "."]);
+    let report = mirror
+        .shell
+        .json(&["verify", &format!("{app}/"), "--app-dir", "."]);
     assert_eq!(report["valid"], true);
 }
 
@@ -111,7 +107,7 @@ fn a_shared_origin_and_a_damaged_or_missing_app_are_refused() {
     fails("--app-domain app.localhost --app-dir .", "does not match");
     refuses(
         &member(&club(), "ada").0.shell,
-        &["invite", "create", "--phone"],
+        &["device", "link"],
         "--app-domain",
     );
 }

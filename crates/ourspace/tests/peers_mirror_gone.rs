@@ -35,7 +35,7 @@ fn it_is_reported_after_a_day_and_an_invitation_replaces_it() {
         .ok();
     bea.shell.run(&["host", "wait"]).ok();
     let [old_name, new_name] = [&bea, &ada].map(mirror_name);
-    let invitation = ada.shell.json(&["invite", "create", "--phone"]);
+    let invitation = ada.shell.json(&["invite", "create"]);
     let link = text(&invitation["link"]);
     let replace = ["invite", "accept", link, "--replace-mirror"];
     refuses(&bea.shell, &replace, "still responds");

@@ -153,21 +153,3 @@ fn a_renewed_device_takes_its_confirmation_code_in_the_app() {
     assert_eq!(enter(text(&renewed["answer"])).status, 303);
     assert!(browser.page("/devices").contains(text(&renewed["expires"])));
 }
-
-#[test]
-fn revoking_invitations_frees_their_unused_guest_codes() {
-    let (mirror, ada) = club();
-    let left = || ada.shell.json(&["host"])["hosts"][0]["guests"].clone();
-    let invitation = ada.shell.json(&["invite", "create", "--phone"]);
-    ada.shell.run(&["host", "invite"]).ok();
-    assert_eq!(left(), 3);
-    ada.shell.run(&["invite", "revoke"]).ok();
-    until("the free code", || left() == 4);
-    let mut guest = Shell::new();
-    guest.env.push(authority(&mirror));
-    refuses(
-        &Node::of(guest).shell,
-        &["host", "add", text(&invitation["link"])],
-        "already used",
-    );
-}

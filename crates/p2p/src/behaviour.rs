@@ -145,7 +145,7 @@ impl Behaviour {
                 "/ourspace/succession/1",
                 succession::MAX_LIST_BYTES,
             ),
-            hosts: bytes_protocol::behaviour("/ourspace/host/1", host::LARGE_MESSAGE_BYTES),
+            hosts: bytes_protocol::behaviour("/ourspace/host/1", host::MESSAGE_BYTES),
             threads: bytes_protocol::behaviour("/ourspace/thread/1", thread_sync::MAX_BYTES),
             peer_exchange: bytes_protocol::behaviour("/ourspace/peers/1", peer_list::MAX_BYTES),
             contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),

@@ -32,10 +32,7 @@ use crate::{
 };
 
 /// Maximum size of a request or a response.
-pub const MESSAGE_BYTES: usize = 32 * 1024;
-/// The same between a device and a mirror that reports [`Usage`].
-#[doc(hidden)]
-pub const LARGE_MESSAGE_BYTES: usize = 128 * 1024;
+pub const MESSAGE_BYTES: usize = 128 * 1024;
 /// Maximum accounts that a user can have mirrored beside their own.
 pub const MAX_ACCOUNTS: usize = 500;
 /// Maximum addresses of a mirror.
@@ -107,8 +104,6 @@ pub enum Action {
     Handle(String),
     /// Registers the hash of a guest code's secret.
     Invite([u8; 32]),
-    /// Deletes those of these guest codes that the user has issued, and nobody has used.
-    Uninvite(Vec<[u8; 32]>),
     /// Fetches an account's feed, for a device that reaches nobody else.
     Resolve(Account),
     /// Dials the peers of an invite link, likewise.
@@ -293,14 +288,14 @@ pub struct Response {
     /// The user's handle.
     #[doc(hidden)]
     pub handle: Option<String>,
-    /// How many more guests the user may invite. `None` from a mirror that ignores actions.
+    /// How many more guests the user may invite. `None` outside a [report](Self::is_report).
     #[doc(hidden)]
     pub guests: Option<u32>,
     /// For [`Action::Resolve`]: the record of the tree that it has.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<Vec<u8>>,
-    /// `None` from a mirror that keeps neither backups nor alert rules.
+    /// What counts toward the user's quota. `None` outside a report.
     #[doc(hidden)]
     pub usage: Option<Usage>,
     /// Whether it refuses text for lack of quota.
@@ -318,10 +313,8 @@ pub struct Response {
     /// When the device's backup, or its last increment, was made.
     #[doc(hidden)]
     pub backup: Option<Millis>,
-    /// The number of that backup's increments. `None` from a mirror that keeps none.
-    #[doc(hidden)]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub increments: Option<u32>,
+    /// The number of that backup's increments.
+    pub increments: u32,
     /// With [`Refusal::NotPaired`]: until when the backups of the removed user can be restored.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -345,15 +338,23 @@ pub struct Response {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub claim: Option<Box<link::Claim>>,
-    /// Whether it answers [calls](call), and so keeps invitation links.
-    #[doc(hidden)]
-    pub calls: bool,
+    /// Whether it speaks this version of the protocol. A report without it is from a mirror that is too old to use.
+    #[serde(rename = "calls")]
+    pub is_current: bool,
     /// Whether the user is in its directory.
     #[doc(hidden)]
     pub listed: bool,
     /// If the user is its operator: the number of reports and requests to join that are open.
     #[doc(hidden)]
     pub operator: Option<u32>,
+}
+
+impl Response {
+    /// Whether it describes all that the mirror keeps for the user, unlike a refusal or an acknowledgement.
+    #[must_use]
+    pub fn is_report(&self) -> bool {
+        self.time.is_some()
+    }
 }
 
 /// Why a mirror refuses a request.

@@ -168,12 +168,11 @@ async function openMedia(planned, video) {
  * @param {string} contact
  * @param {string} name
  * @param {boolean} video
- * @param {Promise<Plan>} [planned]
  */
-export async function place(contact, name, video, planned) {
+export async function place(contact, name, video) {
   if (preparing || call?.state === "ringing") return;
   [call, session, callee] = [undefined, undefined, name];
-  const opened = await openMedia(planned ?? plan(contact), video);
+  const opened = await openMedia(plan(contact), video);
   const sdp = opened instanceof Connection ? await opened.offer().catch(() => fail(opened)) : undefined;
   if (opened && media === opened) send({ action: "call", contact, tracks: opened.tracks, sdp });
 }
@@ -182,6 +181,10 @@ export async function place(contact, name, video, planned) {
 async function answer(video) {
   const offered = session;
   if (preparing) return;
+  if (offered && !globalThis.RTCPeerConnection) {
+    problem = "no-webrtc";
+    return render();
+  }
   const opened = await openMedia((offered && ringingPlan) ?? Promise.resolve(TOX), video);
   const sdp = offered && opened instanceof Connection ? await opened.apply(offered).catch(() => fail(opened)) : undefined;
   if (opened && media === opened) send({ action: "answer", tracks: opened.tracks, sdp });
@@ -195,9 +198,9 @@ function follow(before) {
   if (call?.outcome === "failed" && media instanceof Connection) problem = media.obstacle;
   if (!call || call.state === "ended" || (before && before.state !== "ended" && call.id !== before.id)) closeMedia();
   if (call?.state === "ringing" && call.id !== before?.id && session) {
-    ringingPlan = plan(call.contact).then((plan) => ({ ...plan, webrtc: Boolean(globalThis.RTCPeerConnection) }));
+    ringingPlan = plan(call.contact).then((plan) => ({ ...plan, webrtc: true }));
     if (session.crossed && wasCalling) answer(video);
-  } else if (call && wasCalling && session?.reason === "use_tox") place(call.contact, call.display_name, video, Promise.resolve(TOX));
+  }
   if (call?.state !== "active") return;
   if (before?.state !== "active") started = session ? 0 : Date.now();
   const current = media;

@@ -20,6 +20,7 @@ impl Explain {
             HostState::WrongClock => "host-clock",
             HostState::Revoked => "host-revoked",
             HostState::Removed => "host-removed",
+            HostState::Outdated => "host-outdated",
             _ => "host-unreachable",
         });
         Finding {
@@ -33,10 +34,7 @@ impl Explain {
     #[must_use]
     pub fn safety(self, host: &HostView) -> Finding {
         let mut finding = self.host(host.state);
-        let has_failed = host
-            .backup
-            .as_ref()
-            .is_some_and(|one| one.enabled && one.problem.is_some());
+        let has_failed = host.backup.enabled && host.backup.problem.is_some();
         match (host.state, host.not_backed_up) {
             (HostState::Synced, Some(NotBackedUp::Messages)) => {
                 finding.text = self.0.t("host-synced-no-backup")
@@ -65,9 +63,7 @@ impl Explain {
     #[doc(hidden)]
     #[must_use]
     pub fn host_other_devices(self, host: &HostView) -> Option<String> {
-        let devices = host
-            .other_devices
-            .as_ref()
+        let devices = Some(&host.other_devices)
             .filter(|all| !all.is_empty() && host.state < HostState::Revoked)?;
         let names = Vec::from_iter(devices.iter().map(ToString::to_string));
         Some(self.0.x("host-other-devices", &names.join(", ")))
@@ -102,10 +98,7 @@ impl Explain {
         ];
         all.extend((host.skipped > 0).then(|| self.0.n("host-skipped", host.skipped)));
         all.extend((!host.contacts).then(|| self.0.t("host-no-contacts")));
-        all.extend(
-            host.guests
-                .map(|left| self.0.n("host-guests", left as usize)),
-        );
+        all.push(self.0.n("host-guests", host.guests as usize));
         all.extend(
             (host.removed_files > 0).then(|| self.0.n("host-files-removed", host.removed_files)),
         );
@@ -117,10 +110,7 @@ impl Explain {
     /// How much of a quota is used, and by what.
     #[doc(hidden)]
     #[must_use]
-    pub fn quota(self, used: u64, limit: u64, usage: Option<Usage>) -> String {
-        let Some(usage) = usage else {
-            return self.usage(used, limit);
-        };
+    pub fn quota(self, used: u64, limit: u64, usage: Usage) -> String {
         let parts = [
             ("host-used-text", usage.text),
             ("host-used-media", usage.media),
@@ -143,7 +133,7 @@ impl Explain {
     #[doc(hidden)]
     #[must_use]
     pub fn host_backup(self, host: &HostView) -> Option<Finding> {
-        let backup = host.backup.as_ref()?;
+        let backup = &host.backup;
         let text = match (
             &backup.problem,
             backup.created.as_deref().and_then(parse_rfc3339),

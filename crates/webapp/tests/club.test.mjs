@@ -222,9 +222,9 @@ test("a phone that is closed right after reading loses no message that was shown
 });
 
 test("an invitation names its group, whose conversation goes on after a restore", async (t) => {
-  const { ada } = await club(t);
+  const { ada, invite } = await club(t);
   const { id } = await ada.run("chat", "create", "Choir <i>");
-  const { link } = await ada.run("invite", "create", "--phone", "--group", id);
+  const link = await invite("--group", id);
   const bea = new Phone(t);
   await bea.open(link);
   await bea.page.getByText(/the group .*Choir <i>/).waitFor();

@@ -118,7 +118,12 @@ export async function club(t, url, hosts = []) {
   await ada.run("profile", "--name", "Ada <b>");
   await ada.start();
   await ada.run("host", "add", (await mirror.run("host", "pair")).code);
-  return { mirror, ada, invite: async (...flags) => (await ada.run("invite", "create", "--phone", ...flags)).link };
+  // The long form of a new invitation, opened in the mirror's app.
+  async function invite(...flags) {
+    const { link } = await ada.run("invite", "create", "--expires", "7d", ...flags);
+    return `${(await ada.run("host")).hosts[0].app}#${link.slice(link.indexOf("ourspace:"))}`;
+  }
+  return { mirror, ada, invite };
 }
 
 // Serves `host.bundle` in a subfolder, and lists the other paths that are asked for.

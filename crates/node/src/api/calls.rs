@@ -83,10 +83,9 @@ impl Calls<'_> {
             (Some(messenger), CallRequest::Act(instruction)) => {
                 messenger.instruct(client, instruction).await
             }
-            (Some(messenger), CallRequest::Plan { plan: contact }) => {
-                let webrtc = contact.account().is_some()
-                    && !messenger.tox_callees().contains(&contact)
-                    && !self.0.home().is_tor_only().unwrap_or(true);
+            (Some(_), CallRequest::Plan { plan: contact }) => {
+                let webrtc =
+                    contact.account().is_some() && !self.0.home().is_tor_only().unwrap_or(true);
                 let mut plan = json!({ "webrtc": webrtc, "ice_servers": [] });
                 if webrtc && self.is_alone().await {
                     plan["not_connected"] = json!(true);
@@ -108,7 +107,7 @@ impl Calls<'_> {
     /// The TURN servers of those of the user's mirrors that have one and answer.
     async fn ice_servers(self) -> Result<Vec<IceServer>, HostError> {
         let mut hosts = client::hosts(&self.0.home().store().read()?)?;
-        hosts.retain(|host| host.is_active() && host.response.calls);
+        hosts.retain(|host| host.is_usable());
         let replies = join_all(hosts.iter().map(async |host| {
             let call = SignedCall::Turn {};
             self.0

@@ -18,7 +18,7 @@ use crate::messages::{
     ChatError, ChatStatus, MAX_TEXT, MessageError, MessageId, MessageView, changes, conversation,
     files,
     groups::{Group, manage},
-    history, readers,
+    history,
 };
 
 /// A draft may be longer than a message, so that it can still be split.
@@ -290,15 +290,8 @@ impl Node {
                 editor.send(text, body, details)
             });
         }
-        if let Some(event) = &details.event {
-            let (current, old) =
-                readers::count(private, peer.account().ok_or(ChatError::OldDevice)?, now)?;
-            if old > 0
-                && (current == 0 || matches!(event, Event::Timer { seconds: 1.. }))
-                && *event != (Event::Timer { seconds: 0 })
-            {
-                return Err(ChatError::OldDevice);
-            }
+        if details.event.is_some() && peer.account().is_none() {
+            return Err(ChatError::PlainTox);
         }
         Ok(history::send(
             writer,

@@ -48,7 +48,7 @@ impl Node {
 impl Directory<'_> {
     fn mirrors(self) -> Result<Vec<Host>> {
         let mut all = client::hosts(&self.0.home().store().read()?)?;
-        all.retain(|host| host.is_active() && host.response.calls && !host.is_gone);
+        all.retain(|host| host.is_usable() && !host.is_gone);
         Ok(all)
     }
 
@@ -154,9 +154,7 @@ impl Directory<'_> {
     /// Sets whether a mirror lists the user on its front page, and finds them by name.
     pub async fn set_listed(self, mirror: Option<&str>, is_listed: bool) -> Result<()> {
         let host = self.0.hosts().one(mirror)?;
-        if !host.response.calls {
-            return Err(HostError::Outdated);
-        }
+        host.check_version()?;
         let call = SignedCall::List(is_listed);
         self.0
             .call_as_user(&host.address(), &call, CALL_TIMEOUT)

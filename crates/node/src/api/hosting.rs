@@ -273,12 +273,14 @@ impl Node {
         request: &Request,
     ) -> Result<Response, HostError> {
         let response = self.exchange_with_host(host, request).await?;
-        response
-            .refused
-            .map_or(Ok(response), |refusal| Err(refusal.into()))
+        match response.refused {
+            Some(refusal) => Err(refusal.into()),
+            None if response.is_report() && !response.is_current => Err(HostError::Outdated),
+            None => Ok(response),
+        }
     }
 
-    /// The same, but a refusal is a response too.
+    /// Sends a signed request, and returns the response even if it is a refusal or from an old mirror.
     pub(crate) async fn exchange_with_host(
         &self,
         host: &Host,

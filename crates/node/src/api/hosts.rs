@@ -7,7 +7,6 @@ use ourspace_protocol::{
     host::{Action, PairingCode, Refusal, Request, Response},
     link::Address,
     seams::Candidate,
-    tox::Peer,
 };
 
 use super::{Node, Wake};
@@ -18,7 +17,7 @@ use crate::{
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostView, MirrorOffer, NewHost, NodeAddresses,
         backup_schedule::Need,
-        client::{self, GuestCode, Host, MAX_HOSTS},
+        client::{self, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
         handles, server,
     },
@@ -26,9 +25,6 @@ use crate::{
 };
 
 type Result<T> = std::result::Result<T, HostError>;
-
-/// Older guest codes can no longer be revoked.
-const KEPT_CODES: usize = 250;
 
 /// The handle from [`Node::hosts`]. Methods fail with a [`HostError`]. The `async` ones block too, so
 /// [offload](ourspace_platform::task::offload) them.
@@ -70,9 +66,8 @@ impl Hosts<'_> {
     pub(super) fn one(self, id: Option<&str>) -> Result<Host> {
         let mut all = self.all()?;
         all.retain(|host| id.map_or(host.successor.is_none(), |id| host.peer == id.trim()));
-        all.pop()
-            .filter(|_| all.is_empty())
-            .ok_or(id.map_or(HostError::WhichMirror, |_| HostError::Unknown))
+        let host = all.pop().filter(|_| all.is_empty());
+        host.ok_or(id.map_or(HostError::WhichMirror, |_| HostError::Unknown))
     }
 
     /// Whether a new mirror should keep a backup, unless the user says. It should not if they have declined it so
@@ -99,7 +94,6 @@ impl Hosts<'_> {
     pub(super) fn delete_backups(self) -> Result<()> {
         self.all()?
             .iter()
-            .filter(|host| host.response.usage.is_some())
             .try_for_each(|host| self.set_backup(Some(&host.peer), false))
     }
 
@@ -164,7 +158,7 @@ impl Hosts<'_> {
             }
             response => response?,
         };
-        host.backup.enabled = backup && host.response.usage.is_some() && !host.response.backups_off;
+        host.backup.enabled = backup && !host.response.backups_off;
         self.0.home().write(|writer| {
             transitions::mirror_added(writer)?;
             writer.outdate_backups()?;
@@ -190,8 +184,7 @@ impl Hosts<'_> {
     async fn ask(self, host: &Host, action: Action) -> Result<Response> {
         let (mut request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
         request.action = Some(action);
-        let response = self.0.send_to_host(host, &request).await?;
-        response.guests.map(|_| response).ok_or(HostError::Outdated)
+        self.0.send_to_host(host, &request).await
     }
 
     async fn change(self, id: Option<&str>, action: Action) -> Result<(String, Response)> {
@@ -228,7 +221,9 @@ impl Hosts<'_> {
     /// Has the running node send a mirror a backup now and keep it current, or delete the backups of all devices there.
     pub fn set_backup(self, id: Option<&str>, enabled: bool) -> Result<()> {
         let host = self.one(id)?;
-        host.response.usage.ok_or(HostError::Outdated)?;
+        if enabled {
+            host.check_version()?;
+        }
         if enabled && vault::is_off(self.0.home().store().read()?.private()?)? {
             return Err(HostError::VaultOff);
         }
@@ -246,7 +241,7 @@ impl Hosts<'_> {
         let is_pending = |host: &HostView| {
             host.state < HostState::Unreachable
                 && node.connected.contains(&host.id)
-                && host.backup.as_ref().is_some_and(|backup| backup.pending)
+                && host.backup.pending
         };
         Ok(self.0.home().may_sign_unasked()? && self.0.hosting()?.hosts.iter().any(is_pending))
     }
@@ -303,43 +298,6 @@ impl Hosts<'_> {
             .ok_or(HostError::NoApp)
     }
 
-    /// Creates a guest code for a browser, and returns it after the URL of the browser app.
-    pub(super) async fn invite_browser(self, group: Option<Peer>) -> Result<(String, PairingCode)> {
-        let (app, host) = self.with_app()?;
-        let mut code: PairingCode = self.invite(Some(&host.peer)).await?.code.parse()?;
-        code.addresses.retain(|one| one.contains("/tls/ws"));
-        self.0.change_host(&host.peer, |mut host| {
-            host.guest_codes.insert(
-                0,
-                GuestCode {
-                    hash: sha256(&code.secret),
-                    group,
-                    is_revoked: false,
-                },
-            );
-            host.guest_codes.truncate(KEPT_CODES);
-            host
-        })?;
-        Ok((app, code))
-    }
-
-    /// Has the running node free some of the codes from [`invite_browser`](Self::invite_browser) that are unused.
-    pub(super) fn revoke_guest_codes(self, is_revoked: impl Fn(&GuestCode) -> bool) -> Result<()> {
-        for host in self
-            .all()?
-            .iter()
-            .filter(|host| !host.guest_codes.is_empty())
-        {
-            self.0.change_host(&host.peer, |mut host| {
-                for code in &mut host.guest_codes {
-                    code.is_revoked |= is_revoked(code);
-                }
-                host
-            })?;
-        }
-        Ok(())
-    }
-
     /// Whether a mirror hosts the user, as far as this device knows.
     pub(super) fn has_active(self) -> Result<bool> {
         Ok(self.all()?.iter().any(Host::is_active))
@@ -379,9 +337,7 @@ impl Hosts<'_> {
     fn gateway(self) -> Result<Host> {
         let mut all = self.all()?;
         let is_tor_only = self.0.home().is_tor_only()?;
-        all.retain(|host| {
-            !is_tor_only && host.contacts && host.is_active() && host.response.guests.is_some()
-        });
+        all.retain(|host| !is_tor_only && host.contacts && host.is_usable());
         all.first().ok_or(Refusal::NotPaired)?;
         let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
         all.into_iter()

@@ -177,7 +177,7 @@ impl Operator<'_> {
                     ..LinkOptions::to(group)
                 };
                 let own = format!("ourspace:{}", self.0.account());
-                self.0.invitations().create_with(&own, options).await?.url
+                self.0.invitations().create(&own, options).await?.url
             }
         };
         let answer = JoinAnswer::Admitted(link);

@@ -171,7 +171,7 @@ impl Node {
     fn next_step(&self, host: &Host) -> Result<Step> {
         let reader = self.home().store().read()?;
         let now = self.now();
-        let is_ready = !host.leaving && host.failure.is_none() && host.response.usage.is_some();
+        let is_ready = host.is_usable() && host.failure.is_none();
         // A paused device is still catching up.
         if !is_ready || !self.home().may_sign_unasked()? {
             return Ok(Step::Sleep);
@@ -273,7 +273,7 @@ impl Node {
         // The mirror may have an increment whose acknowledgement was lost. The next one repeats its rows.
         let stored = host.response.backup;
         let is_ahead = host.backup.kept < stored && stored <= latest;
-        let count = host.response.increments.filter(|_| is_ahead);
+        let count = is_ahead.then_some(host.response.increments);
         let number = count.unwrap_or(chain.increments).saturating_add(1);
         let (round, increment) = self.home().store().write(|writer| {
             writer.set_scope(ChangeScope::Messages);
@@ -354,7 +354,7 @@ fn holds_acks(host: &Host) -> bool {
         true => host.backup.failures == 0 || host.backup.cause == Some(BackupCause::Interrupted),
         false => host.backup.failures == 0 && host.failure.is_none(),
     };
-    is_working && host.response.increments.is_some()
+    is_working && host.is_usable()
 }
 
 /// Records the date of a new upload, and returns the last round of changes that it has.

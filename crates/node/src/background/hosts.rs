@@ -195,7 +195,7 @@ impl Node {
     async fn send_with_rules(&self, host: &Host, request: &Request) -> Result<Response, HostError> {
         let mut response = self.exchange_with_host(host, request).await?;
         let reader = self.home().store().read()?;
-        if response.usage.is_some()
+        if response.is_current
             && response.rules != request.rules
             && let Some(outline) =
                 Outline::read(&reader, self.account(), host.contacts)?.filter(|_| !host.leaving)
@@ -227,7 +227,6 @@ impl Node {
                 Some(refusal)
             }
             Ok(mut response) => {
-                host.guest_codes.retain(|one| !one.is_revoked);
                 return Ok(Host {
                     // Without the time, equal responses need no write.
                     is_behind: response

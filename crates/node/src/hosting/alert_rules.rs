@@ -5,7 +5,7 @@ use ourspace_protocol::{
     account::Account,
     hash::sha256,
     host::{
-        Blob, LARGE_MESSAGE_BYTES,
+        Blob, MESSAGE_BYTES,
         alerts::{CommunityRule, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
     },
     tox::Peer,
@@ -24,7 +24,7 @@ use crate::{
 /// The setting with the kinds of notification that are turned off.
 pub(crate) const HIDDEN_REASONS: &str = "web.alerts";
 /// Leaves room for the rest of a request.
-const MAX_BYTES: usize = LARGE_MESSAGE_BYTES - 2_048;
+const MAX_BYTES: usize = MESSAGE_BYTES - 2_048;
 const MAX_BLOCKS: usize = 2_000;
 
 /// The part of the rules that is quick to read, and enough to tell whether they have changed.

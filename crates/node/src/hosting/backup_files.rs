@@ -156,7 +156,7 @@ impl Backups {
         let path = self.path(device);
         let state = describe(&path).map(|(backup, _)| Log::of(&path).state(&backup));
         response.backup = summarize(&path).map(|one| one.created);
-        response.increments = Some(state.map_or(0, |state| state.count));
+        response.increments = state.map_or(0, |state| state.count);
     }
 
     /// Whether a device's backup fails to cover one that is of none of the `current` devices.

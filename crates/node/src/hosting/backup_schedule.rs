@@ -60,8 +60,6 @@ pub(crate) enum Urgency {
     First,
     /// It lacks a change that no increment can carry.
     Urgent,
-    /// It lacks a change, and its version keeps no increments.
-    NoIncrements,
     Usual,
     Daily,
 }
@@ -75,7 +73,6 @@ impl Schedule {
             _ if self.failures > 0 => return self.retry_delay(now),
             Urgency::First => URGENT_INTERVAL,
             Urgency::Urgent => paced(URGENT_BYTES_PER_MILLISECOND, URGENT_INTERVAL),
-            Urgency::NoIncrements => paced(BYTES_PER_MILLISECOND, URGENT_INTERVAL),
             Urgency::Usual => paced(BYTES_PER_MILLISECOND, MIN_INTERVAL),
             Urgency::Daily => MAX_INTERVAL,
         };

@@ -8,14 +8,13 @@ use ourspace_protocol::{
     host::{Action, MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
     link::Address,
     time::Millis,
-    tox::Peer,
 };
 use ourspace_store::{Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use super::view::domain;
 use super::{
-    BackupCause, HostState, MirrorAddress,
+    BackupCause, HostError, HostState, MirrorAddress,
     alert_rules::Outline,
     alerts,
     attachments::Progress,
@@ -61,16 +60,6 @@ pub(crate) struct Host {
     pub(crate) all_devices: bool,
     #[serde(default)]
     pub(crate) backup: Schedule,
-    #[serde(default)]
-    pub(crate) guest_codes: Vec<GuestCode>,
-}
-
-/// The guest code in an invitation, which is revoked with it.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct GuestCode {
-    pub(crate) hash: [u8; 32],
-    pub(crate) group: Option<Peer>,
-    pub(crate) is_revoked: bool,
 }
 
 pub(crate) fn hosts(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
@@ -188,7 +177,6 @@ impl Host {
             successor: None,
             all_devices: false,
             backup: Schedule::default(),
-            guest_codes: Vec::new(),
         }
     }
 
@@ -207,6 +195,19 @@ impl Host {
     /// Whether it hosts the user, as far as this device knows.
     pub(crate) fn is_active(&self) -> bool {
         !self.leaving && self.failure != Some(Refusal::NotPaired)
+    }
+
+    /// Whether it is active, and new enough to answer calls and keep backups.
+    pub(crate) fn is_usable(&self) -> bool {
+        self.is_active() && self.response.is_current
+    }
+
+    /// Fails if its last report showed that it is too old.
+    pub(crate) fn check_version(&self) -> Result<(), HostError> {
+        self.response
+            .is_current
+            .then_some(())
+            .ok_or(HostError::Outdated)
     }
 
     pub(crate) fn is_unreachable(&self) -> bool {
@@ -299,13 +300,6 @@ impl Host {
                 .map(Action::Redirect);
             return Ok((request, 0));
         }
-        let revoked = Vec::from_iter(
-            self.guest_codes
-                .iter()
-                .filter(|one| one.is_revoked)
-                .map(|one| one.hash),
-        );
-        request.action = (!revoked.is_empty()).then_some(Action::Uninvite(revoked));
         let mut accounts = Vec::new();
         if self.contacts {
             let contacts: BTreeSet<Account> = friends_and_contacts(reader)?.into_iter().collect();
@@ -340,9 +334,7 @@ impl Host {
 
     /// Whether it should have this device's backup.
     pub(crate) fn keeps_backup(&self, reader: &Reader<'_>) -> Result<bool, StoreError> {
-        Ok(self.backup.enabled
-            && self.response.usage.is_some()
-            && !vault::is_off(reader.private()?)?)
+        Ok(self.backup.enabled && !vault::is_off(reader.private()?)?)
     }
 
     pub(crate) fn attachments(&self, reader: &Reader<'_>) -> Result<Progress, StoreError> {

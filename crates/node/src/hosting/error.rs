@@ -90,10 +90,8 @@ pub enum HostError {
     /// The text is not a handle.
     #[error("a handle has 2 to 30 letters from a to z, digits, - or _, and starts with a letter")]
     Handle,
-    /// The mirror's version lacks the feature.
-    #[error(
-        "this mirror runs an older version of OurSpace, which cannot do that: ask its operator to update it"
-    )]
+    /// The mirror's version is too old.
+    #[error("the mirror runs an older version of OurSpace: ask its operator to upgrade it")]
     Outdated,
     /// No mirror of the user offers the browser app.
     #[doc(hidden)]

@@ -32,9 +32,7 @@ impl Host {
         let Some(chain) = chain.filter(|chain| is_kept && !chain.hash.is_empty()) else {
             return Ok(Need::Full);
         };
-        let has_room = self.response.increments.is_some()
-            && chain.increments < MAX_INCREMENTS
-            && u64::from(chain.bytes) < LOG_BYTES / 2;
+        let has_room = chain.increments < MAX_INCREMENTS && u64::from(chain.bytes) < LOG_BYTES / 2;
         Ok(match reader.unsaved_since(chain.round)? {
             Unsaved::Nothing => Need::Nothing(chain),
             Unsaved::Rows if has_room => Need::Increment(chain),
@@ -56,8 +54,7 @@ impl Host {
     pub(crate) fn urgency(&self, reader: &Reader<'_>, need: &Need) -> Result<Urgency, StoreError> {
         Ok(match need {
             Need::Full if self.response.backup.is_none() => Urgency::First,
-            Need::Full if self.response.increments.is_some() => Urgency::Urgent,
-            Need::Full => Urgency::NoIncrements,
+            Need::Full => Urgency::Urgent,
             Need::Nothing(chain) | Need::Increment(chain) if self.is_outdated(reader, chain)? => {
                 Urgency::Usual
             }
@@ -88,6 +85,7 @@ impl Host {
             Some(Refusal::Revoked) => HostState::Revoked,
             Some(Refusal::NotPaired) => HostState::Removed,
             Some(_) => HostState::Unreachable,
+            None if !response.is_current => HostState::Outdated,
             None if self.is_behind && !response.has_root => HostState::WrongClock,
             None if response.over_quota => HostState::OverQuota,
             None if response.full && !response.has_root => HostState::Full,
@@ -103,9 +101,7 @@ impl Host {
             None if link_client::has_unsent(reader.private()?, own, &self.peer)? => {
                 HostState::Syncing
             }
-            None if response.calls && membership::has_unsent(reader.private()?, &self.peer)? => {
-                HostState::Syncing
-            }
+            None if membership::has_unsent(reader.private()?, &self.peer)? => HostState::Syncing,
             None => HostState::Synced,
         })
     }
@@ -140,6 +136,7 @@ impl Host {
     pub(crate) fn view(&self, reader: &Reader<'_>, own: Account) -> Result<HostView, StoreError> {
         let (request, skipped) = self.request(reader, own)?;
         let response = &self.response;
+        let usage = response.usage.unwrap_or_default();
         let backup = self.backup_view(reader)?;
         let has_failed = backup.problem.is_some() && backup.cause != Some(BackupCause::Interrupted);
         let state = self
@@ -160,20 +157,20 @@ impl Host {
             handle: response.handle.clone(),
             website: self.website(own),
             app: self.app(),
-            guests: response.guests,
-            listed: response.calls.then_some(response.listed),
+            guests: response.guests.unwrap_or(0),
+            listed: response.listed,
             operator: response.operator,
             removed_files: response.removed,
             gone: self.is_gone,
             moving: self.successor.is_some(),
             accounts: request.accounts.len(),
             skipped,
-            used: response.usage.map_or(response.used, |usage| usage.total()),
-            quota: response.usage.map_or(response.quota, |usage| usage.quota),
-            usage: response.usage,
-            backup: response.usage.and(Some(backup)),
+            used: usage.total(),
+            quota: usage.quota,
+            usage,
+            backup,
             not_backed_up,
-            other_devices: Some(response.devices.clone()).filter(|_| response.increments.is_some()),
+            other_devices: response.devices.clone(),
             page: self
                 .page_origin()
                 .filter(|_| state != HostState::Removed)

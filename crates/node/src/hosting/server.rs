@@ -253,10 +253,7 @@ pub(crate) fn handle(
     }
     // Most requests repeat the previous one, and need no write lock.
     if request.pair.is_none()
-        && !matches!(
-            request.action,
-            Some(Action::Handle(_) | Action::Invite(_) | Action::Uninvite(_))
-        )
+        && !matches!(request.action, Some(Action::Handle(_) | Action::Invite(_)))
     {
         let user: User = reader.setting(&key(account))?.ok_or(Refusal::NotPaired)?;
         // A full mirror still has to say that it is.
@@ -274,9 +271,6 @@ pub(crate) fn handle(
         match &request.action {
             Some(Action::Handle(handle)) => handles::claim(writer, account, handle)?,
             Some(Action::Invite(hash)) => guests::invite(writer, account, hash, now)?,
-            Some(Action::Uninvite(hashes)) => hashes
-                .iter()
-                .try_for_each(|hash| writer.private().revoke_guest_code(hash, account))?,
             Some(Action::Rules(rules)) if alert_queue::are_within_limits(rules) => {
                 writer.put_setting(&rules_key(account, grant.device), rules)?
             }

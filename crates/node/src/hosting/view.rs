@@ -40,15 +40,15 @@ pub struct HostView {
     pub skipped: usize,
     /// The bytes that count toward the user's quota.
     pub used: u64,
-    /// What they are; null if its version counts only media.
-    pub usage: Option<Usage>,
-    /// This device's backup there; null if its version keeps none.
-    pub backup: Option<HostBackup>,
+    /// What they are.
+    pub usage: Usage,
+    /// This device's backup there.
+    pub backup: HostBackup,
     /// What a restore would lack although the state is `synced`, besides disappearing messages, files of messages
     /// over 16 MiB, and sign-ins.
     pub not_backed_up: Option<NotBackedUp>,
-    /// The account's other devices that use it; null if its version does not say.
-    pub other_devices: Option<Vec<Account>>,
+    /// The account's other devices that use it.
+    pub other_devices: Vec<Account>,
     /// The limit of the bytes that count.
     pub quota: u64,
     /// The URL of the user's public page there.
@@ -59,10 +59,10 @@ pub struct HostView {
     pub website: Option<String>,
     /// The URL of the browser app that it offers to guests.
     pub app: Option<String>,
-    /// How many more guests the user may invite; null if its version has no guests.
-    pub guests: Option<u32>,
-    /// Whether it lists the user on its front page; null if its version keeps no list, and no invitation links.
-    pub listed: Option<bool>,
+    /// How many more guests the user may invite.
+    pub guests: u32,
+    /// Whether it lists the user on its front page.
+    pub listed: bool,
     /// If the user is its operator: the number of reports and requests to join that are open.
     pub operator: Option<u32>,
     /// Whether it has not responded for a day.
@@ -368,6 +368,8 @@ pub enum HostState {
     WrongClock,
     /// It does not respond.
     Unreachable,
+    /// It runs an older version, which its operator has to upgrade.
+    Outdated,
     /// It refuses this device.
     Revoked,
     /// Its operator has removed the user.

@@ -135,6 +135,9 @@ pub enum CallError {
     /// There is none, or it belongs to another client.
     #[error("there is no such call")]
     NoCall,
+    /// The answer to a WebRTC call has no session description.
+    #[error("this call needs a client with WebRTC")]
+    NeedsWebrtc,
 }
 
 /// The phase of a call.

@@ -177,6 +177,7 @@ impl Calls {
             }
             (CallAction::Call { .. }, _) => return Err(CallError::Busy),
             (CallAction::Answer { tracks }, CallState::Ringing) if self.session().is_some() => {
+                let sdp = sdp.ok_or(CallError::NeedsWebrtc)?;
                 self.answer(client, tracks, sdp, here.now);
             }
             (CallAction::Answer { tracks }, CallState::Ringing) => {

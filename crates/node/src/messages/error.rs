@@ -139,9 +139,9 @@ pub enum ChatError {
     /// The recording is unusable.
     #[error("a voice note must be an audio file of at most 16 MiB")]
     Voice,
-    /// The other side could not apply the change.
-    #[error("this contact's app does not support that; they need OurSpace 0.3 or later")]
-    OldDevice,
+    /// The contact uses another Tox client.
+    #[error("this contact's Tox client has no reactions, edits, deletions or timers")]
+    PlainTox,
     /// The description is too long.
     #[error("a group's description can have at most 2,000 bytes")]
     Description,

@@ -35,7 +35,7 @@ pub(super) const MAX_AHEAD: Millis = 5 * 60 * 1000;
 /// The last date that is accepted. It leaves room for the answers.
 pub(super) const MAX_DATE: Millis = MAX_MILLIS - (1 << 32);
 
-/// The text of a missed call, which is all that releases without WebRTC calls show of one.
+/// The text of a missed call.
 pub(super) const MISSED_CALL: &str = "Missed call";
 
 /// An account and one of its devices.

@@ -51,8 +51,6 @@ pub(super) struct Connection {
     pub(super) is_typing: bool,
     /// The account that its last packet named.
     pub(super) account: Option<Account>,
-    /// Whether it takes WebRTC calls.
-    pub(super) has_webrtc: bool,
     /// When the user stops counting as typing to this device.
     typing_until: Option<Millis>,
     /// Whether it has been asked for the entries of the groups as they are now.
@@ -112,22 +110,8 @@ impl Link {
     /// Names the user's account to an OurSpace device, which needs that for files and calls.
     pub(super) fn greet(&self, key: ToxKey, own: Account) {
         if self.devices(key).next().is_some() {
-            let more = Extension {
-                webrtc: true,
-                ..Extension::default()
-            };
-            self.send_batch(key, own, Batch::default(), more);
+            self.send_packet(key, &Packet::new(own));
         }
-    }
-
-    /// The connected contacts of whose connected devices none takes WebRTC calls.
-    pub(super) fn tox_callees(&self) -> BTreeSet<Peer> {
-        let peers = |has_webrtc| {
-            let all = self.connections.iter();
-            let matching = all.filter(move |(_, one)| one.has_webrtc == has_webrtc);
-            BTreeSet::from_iter(matching.filter_map(|(key, _)| self.peer_of(*key)))
-        };
-        &peers(false) - &peers(true)
     }
 
     /// The peer behind a connection: an account that it has named and that has published its key,
@@ -236,12 +220,6 @@ impl Link {
             for (peer, device) in routes.filter(|(peer, _)| waiting.contains(peer)) {
                 let mut pending = private.pending_messages(*peer, None)?;
                 pending.retain(|one| device.is_none_or(|device| !one.receipts.contains(&device)));
-                if let Some((account, device)) = peer.account().zip(*device)
-                    && private.prekey(account, device)?.is_none()
-                {
-                    let restricted = private.messages_needing_prekey(*peer)?;
-                    pending.retain(|one| !restricted.contains(&one.message.number));
-                }
                 // An offer that nobody answers must not hold up text.
                 let (offers, others): (Vec<_>, Vec<_>) = pending
                     .into_iter()

@@ -112,7 +112,6 @@ pub struct Messenger {
     status: Mutex<ChatStatus>,
     changes: watch::Sender<()>,
     media: Mutex<Option<MediaRoute>>,
-    tox_callees: Mutex<BTreeSet<Peer>>,
     has_stopped: watch::Sender<bool>,
 }
 
@@ -130,7 +129,6 @@ impl Messenger {
                 status,
                 changes,
                 media: Mutex::default(),
-                tox_callees: Mutex::default(),
                 has_stopped: watch::Sender::new(false),
             },
             Inputs(receiver),
@@ -196,13 +194,6 @@ impl Messenger {
                 .send(Input::Call(client.clone(), instruction, reply)),
         );
         result.await.unwrap_or(Err(CallError::Offline))
-    }
-
-    /// The contacts who are connected over Tox, and only with devices that take no WebRTC calls.
-    pub(crate) fn tox_callees(&self) -> MutexGuard<'_, BTreeSet<Peer>> {
-        self.tox_callees
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Declines or ends the current call, whichever client has it.

@@ -13,38 +13,38 @@ pub(crate) struct Here {
     pub(crate) now: Millis,
 }
 
-/// A device with a current grant and an encryption key.
+/// A device with a current grant and a prekey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Reader {
     pub(super) account: Account,
     pub(super) device: Account,
     /// When its permanent key was signed.
     pub(super) created: Millis,
-    /// `None` on release 0.2.0.
-    pub(super) prekey: Option<Prekey>,
+    pub(super) prekey: Prekey,
 }
 
 fn all(private: Private<'_>, account: Account, now: Millis) -> Result<Vec<Reader>, StoreError> {
     let devices = private.current_devices(account, now)?.into_iter();
     Ok(devices
-        .map(|(device, created, prekey)| Reader {
-            account,
-            device,
-            created,
-            prekey,
+        .filter_map(|(device, created, prekey)| {
+            Some(Reader {
+                account,
+                device,
+                created,
+                prekey: prekey?,
+            })
         })
         .collect())
 }
 
-/// How many of an account's devices have a prekey, and how many have none.
-pub(crate) fn count(
+/// Whether an account has devices, but none with a prekey. Its owner has to upgrade to get messages.
+pub(crate) fn is_outdated(
     private: Private<'_>,
     account: Account,
     now: Millis,
-) -> Result<(usize, usize), StoreError> {
-    let all = all(private, account, now)?;
-    let current = all.iter().filter(|one| one.prekey.is_some()).count();
-    Ok((current, all.len() - current))
+) -> Result<bool, StoreError> {
+    let devices = private.current_devices(account, now)?;
+    Ok(!devices.is_empty() && devices.iter().all(|(.., prekey)| prekey.is_none()))
 }
 
 impl Here {
@@ -86,10 +86,7 @@ impl Here {
     ) -> Result<bool, StoreError> {
         Ok(account != self.own
             && self.talks_to(private, account)?
-            && self
-                .readers(private, account)?
-                .iter()
-                .any(|one| one.prekey.is_some()))
+            && !self.readers(private, account)?.is_empty())
     }
 
     /// Whether direct messages are exchanged with an account.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     MessageError, changes, contacts,
-    groups::{ChatState, Group, Invitation, joining, links},
+    groups::{ChatState, Group, Invitation, joining},
     history,
 };
 use crate::{
@@ -336,9 +336,8 @@ pub(crate) fn receive(
                 history::accept(writer, own, now, &message, None, false)?;
             }
         }
-        // It is no chat request.
-        Request::Rsvp { .. } => return Ok(false),
-        Request::Join { group, .. } => links::apply(writer, group, from)?,
+        // These are no chat requests.
+        Request::Rsvp { .. } | Request::Join { .. } => return Ok(false),
         Request::Answer { ticket, denial } => {
             joining::receive_answer(writer, own, now, from, ticket, denial)?
         }

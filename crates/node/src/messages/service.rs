@@ -423,7 +423,6 @@ impl Service<'_> {
                 .map(|(id, bytes)| (view::id_text(id), bytes))
                 .collect();
         }
-        *self.messenger.tox_callees() = self.link.tox_callees();
         let transfers = self.progress.clone();
         let call = self.calls.view.clone();
         self.messenger.set_status(&ChatStatus {

@@ -54,9 +54,9 @@ pub struct MessageView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call: Option<CallRecord>,
     /// Why it is still on this device, if that is known: `moved` (the recipient's account), `expired`
-    /// (all of their devices), or `paused` (this device cannot publish).
+    /// (all of their devices), `outdated` (they have to upgrade), or `paused` (this device cannot publish).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("enum" = ["moved", "expired", "paused"]))]
+    #[schemars(extend("enum" = ["moved", "expired", "outdated", "paused"]))]
     pub waiting: Option<&'static str>,
     /// Its reply, reactions and timer.
     #[serde(flatten)]
@@ -165,6 +165,8 @@ fn waiting(
         Some("moved")
     } else if has_devices(0)? && !has_devices(now)? {
         Some("expired")
+    } else if super::readers::is_outdated(private, account, now)? {
+        Some("outdated")
     } else {
         private
             .setting(BLOCKED)?

@@ -17,7 +17,6 @@ use super::{
     changes, contacts,
     conversation::{self, Conversation},
     groups::{Group, view::ChatView},
-    readers,
 };
 use crate::reading::read::ReadError;
 
@@ -128,9 +127,6 @@ pub struct ConversationDetails {
     /// Whether the contact has yet to accept the user's request.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub requested: bool,
-    /// The accounts with a device whose release has no forward secrecy: the contact's, the user's or both.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub old_devices: Vec<Account>,
     /// The group, if it is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chat: Option<ChatView>,
@@ -212,12 +208,8 @@ impl ConversationDetails {
     ) -> Result<Self, ReadError> {
         let private = reader.private()?;
         let peer = contact.peer;
-        let mut old_devices = Vec::new();
         let state = Conversation::load(private, peer)?.shared;
         let group = Group::load(private, peer)?;
-        for account in peer.account().into_iter().flat_map(|other| [other, own]) {
-            old_devices.extend((readers::count(private, account, now)?.1 > 0).then_some(account));
-        }
         let chat = group
             .as_ref()
             .map(|group| ChatView::new(reader, own, now, group))
@@ -248,7 +240,6 @@ impl ConversationDetails {
                 .filter(|seconds| *seconds > 0),
             draft: conversation::draft(private, peer)?,
             requested: contacts::is_unanswered(private, contact)?,
-            old_devices,
             chat,
         })
     }

@@ -71,8 +71,6 @@ pub(crate) struct Issued {
     pub(crate) url: Option<String>,
     /// Whether the Invite page has made it, and nobody has copied or shared it yet.
     pub(crate) is_spare: bool,
-    /// The hash of a guest code that was spent on it in advance.
-    pub(crate) guest_code: Option<[u8; 32]>,
 }
 
 ourspace_store::redacted_debug!(Issued);

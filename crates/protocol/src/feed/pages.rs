@@ -114,6 +114,7 @@ impl List {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::feed::model::ItemId;
     use crate::feed::model::{Attachment, File};
 
     fn item(n: u32, text: usize) -> Item {

@@ -150,14 +150,6 @@ impl Private<'_> {
         )
     }
 
-    pub fn revoke_guest_code(&self, hash: &[u8; 32], issuer: Account) -> Result<()> {
-        self.execute(
-            "DELETE FROM guest_code WHERE hash = ? AND issuer = ? AND guest IS NULL",
-            params![hash, issuer.0],
-        )
-        .map(drop)
-    }
-
     pub fn redeem_guest_code(&self, hash: &[u8; 32], guest: Account) -> Result<()> {
         self.execute(
             "UPDATE guest_code SET guest = ? WHERE hash = ?",

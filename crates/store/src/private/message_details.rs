@@ -1,7 +1,5 @@
 //! The authors, replies, events and timers of messages, and their erasure.
 
-use std::collections::BTreeSet;
-
 use ourspace_e2ee::{chat::MessageId, details::Details};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis, tox::Peer};
 use rusqlite::{Connection, Row, params};
@@ -138,16 +136,6 @@ impl Private<'_> {
                    WHERE details ->> '$.event.type' IN ('delete', 'timer') AND event.peer = ?1
                      AND (target IS NULL OR deleted.id IS NOT NULL) AND shown >= ?2";
         self.all(sql, params![peer.as_bytes(), instant(since)?], details_of)
-    }
-
-    /// The queued events and disappearing messages, which only devices with a prekey get.
-    pub fn messages_needing_prekey(&self, recipient: Peer) -> Result<BTreeSet<i64>, StoreError> {
-        let sql = "SELECT number FROM message_outbox CROSS JOIN message_detail ON number = message
-                   WHERE recipient = ? AND (timer IS NOT NULL OR details ->> 'event' IS NOT NULL)";
-        Ok(self
-            .all(sql, [recipient.as_bytes()], |row| Ok(row.get::<_, i64>(0)?))?
-            .into_iter()
-            .collect())
     }
 
     pub fn set_message_text(&self, number: i64, text: &str) -> Result<(), StoreError> {

@@ -57,16 +57,6 @@ pub(super) const ROUTES: &[Route] = &[
     taking(
         route(
             "POST",
-            "/invitations/phone",
-            "Make an invitation that opens the browser app, with a guest code.",
-            Some("invite-create"),
-            create_for_phone,
-        ),
-        "invitation_purpose",
-    ),
-    taking(
-        route(
-            "POST",
             "/invitations/revocation",
             "Revoke all invitations to be friends, or all links of a group.",
             None,
@@ -200,7 +190,7 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
         )));
     }
     let link = Handle::current().block_on(call.app.node.invite()).link;
-    Ok(Answer::of(&block_on(invitations.create_with(&link, options))?)?.made())
+    Ok(Answer::of(&block_on(invitations.create(&link, options))?)?.made())
 }
 
 fn list(call: &ApiCall) -> Result<Answer, Problem> {
@@ -262,13 +252,6 @@ fn claim_mirror(call: &ApiCall) -> Result<Answer, Problem> {
     )?;
     block_on(node.invitations().claim_mirror(&link))?;
     Answer::of(&node.hosting()?)
-}
-
-fn create_for_phone(call: &ApiCall) -> Result<Answer, Problem> {
-    let Purpose { group } = call.sent()?;
-    authorize(call, group)?;
-    let invitations = super::admin::node(call)?.invitations();
-    Ok(Answer::of(&block_on(invitations.create_for_phone(group))?)?.made())
 }
 
 fn replace_mirror(call: &ApiCall) -> Result<Answer, Problem> {

@@ -182,6 +182,7 @@ impl Conversation {
         self.shell.words.t(match message.waiting {
             Some("moved") => "message-waiting-moved",
             Some("expired") => "message-waiting-expired",
+            Some("outdated") => "message-waiting-outdated",
             Some(_) => "message-waiting-paused",
             None => "message-waiting",
         })

@@ -192,6 +192,7 @@ known!(
         HostError::Refused(host::Refusal::Full) => Some("host-no-room"),
         HostError::Refused(host::Refusal::Revoked) => Some("host-revoked"),
         HostError::Unreachable => Some("host-unreachable"),
+        HostError::Outdated => Some("host-outdated"),
         HostError::Handle => Some("host-handle-invalid"),
         HostError::Refused(host::Refusal::Handle) => Some("host-handle-taken"),
         HostError::Refused(host::Refusal::Allowance) => Some("host-no-guests"),

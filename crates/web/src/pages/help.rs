@@ -10,7 +10,7 @@ use ourspace_node::reading::manual;
 
 use super::{
     error::PageError,
-    request::{PageRequest, Shell, go, html},
+    request::{PageRequest, Shell, html},
 };
 use crate::ON_DESKTOP;
 

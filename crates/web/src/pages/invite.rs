@@ -39,7 +39,6 @@ pub(super) fn router() -> Router<Arc<AppState>> {
         .route("/invite/links", post(create))
         .route("/invite/shared", post(Blocking(hand_out)))
         .route("/invite/requests", post(decide))
-        .route("/invite/phone", post(for_phone))
         .route("/open", get(Blocking(open)))
 }
 
@@ -66,8 +65,6 @@ struct Page {
     no_relay: Option<String>,
     /// How many more guests the user's mirror takes, if it keeps links.
     places: Option<u32>,
-    /// Whether a mirror offers the browser app, but is too old to keep links.
-    has_old_mirror: bool,
     /// Whether the user has mirrors, and none responds.
     is_stranded: bool,
 }
@@ -139,14 +136,6 @@ struct PlacesPage {
     shell: Shell,
     form: NewLink,
     places: u32,
-}
-
-#[derive(Template)]
-#[template(path = "invite_phone.html")]
-struct PhonePage {
-    shell: Shell,
-    link: String,
-    code: String,
 }
 
 #[derive(Deserialize)]
@@ -235,10 +224,6 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
             let places = node.invitations().known_places()?;
             html(&Page {
                 is_stranded: !hosts.is_empty() && !hosts.iter().any(responds),
-                has_old_mirror: places.is_none()
-                    && hosts
-                        .iter()
-                        .any(|host| host.app.is_some() && responds(host)),
                 shown: new?.map(show).transpose()?,
                 url: snapshot.web_links(request.own())?.invite(&invite.link),
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
@@ -296,9 +281,7 @@ async fn create(request: PageRequest, Form(form): Form<NewLink>) -> Response {
         let places = Box::pin(invitations.places()).await?;
         match places.filter(|places| sent.anyway.is_none() && options.uses > Some(*places)) {
             Some(places) => Ok(Err(places)),
-            None => Box::pin(invitations.create_with(&own, options))
-                .await
-                .map(Ok),
+            None => Box::pin(invitations.create(&own, options)).await.map(Ok),
         }
     });
     let created = created.await;
@@ -373,32 +356,4 @@ pub(super) fn show_link(request: &PageRequest, link: &str) -> PageResult {
     let account = request.node().friend_target(&link.parse()?)?;
     let link: String = url::form_urlencoded::byte_serialize(link.as_bytes()).collect();
     Ok(go(&format!("/at/{account}?invite={link}")))
-}
-
-/// Makes an invitation to the browser app of a mirror on release 0.4.0, which uses up a guest code.
-async fn for_phone(request: PageRequest, Form(Chosen { group, .. }): Form<Chosen>) -> Response {
-    let new = request
-        .offload(|node| async move {
-            Box::pin(node.invitations().create_for_phone(group))
-                .await
-                .map_err(|error| match error {
-                    InvitationError::Host(error) => PageError::from(error),
-                    error => error.into(),
-                })
-        })
-        .await;
-    request
-        .answer(|request| {
-            let link = new?.link;
-            html(&PhonePage {
-                shell: request.shell(
-                    &request.view(&request.snapshot()?)?,
-                    "people",
-                    request.words.t("invite-phone"),
-                )?,
-                code: Qr::of(&link).map_err(PageError::failed)?.svg(),
-                link,
-            })
-        })
-        .await
 }

@@ -74,7 +74,7 @@ impl From<ChatError> for PageError {
             ChatError::Name => "chat-name-invalid",
             ChatError::Picture(_) => "chat-picture-invalid",
             ChatError::Voice => "voice-invalid",
-            ChatError::OldDevice => "message-unsupported",
+            ChatError::PlainTox => "message-unsupported",
             other => return Self::refused(other),
         })
     }

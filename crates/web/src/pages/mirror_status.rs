@@ -101,7 +101,7 @@ impl Controls {
         };
         [
             seen,
-            Explain(words).quota(user.used, user.quota, Some(user.usage)),
+            Explain(words).quota(user.used, user.quota, user.usage),
             words.n("host-accounts", user.accounts),
         ]
         .join(" · ")

@@ -120,9 +120,7 @@ impl Page {
             .into_iter()
             .filter(|one| one.state == FriendState::Friends && !one.unconfirmed && !one.moved);
         let hosts = request.node().hosting()?.hosts;
-        let has_mirror_backup = hosts
-            .iter()
-            .any(|host| host.backup.as_ref().is_some_and(|one| one.current));
+        let has_mirror_backup = hosts.iter().any(|host| host.backup.current);
         Ok(Self {
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
@@ -135,10 +133,7 @@ impl Page {
             has_mirror_backup,
             mirrors: request.node().hosts().names()?,
             mirror_notice: (hosts.first().filter(|_| !has_mirror_backup))
-                .filter(|host| {
-                    host.state == HostState::Removed
-                        || host.backup.as_ref().is_some_and(|one| one.enabled)
-                })
+                .filter(|host| host.state == HostState::Removed || host.backup.enabled)
                 .map(|host| Explain(request.words).safety(host).text),
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,

@@ -260,7 +260,7 @@ impl Communities<'_> {
             return Ok(Vec::new());
         }
         let mut hosts = client::for_links(&self.0.home().store().read()?)?;
-        hosts.retain(|host| host.response.calls && !host.is_unreachable());
+        hosts.retain(|host| host.is_usable() && !host.is_unreachable());
         if hosts.is_empty() && !IN_BROWSER && !self.0.hosts().has_active().unwrap_or(true) {
             let own = self.0.host_call::<NodeAddresses>(HostCall::Addresses);
             return Ok(Vec::from_iter(own.map(|own| (own.peer, Vec::new()))));

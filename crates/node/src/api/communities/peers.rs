@@ -69,7 +69,7 @@ impl Communities<'_> {
         let joined = memberships.iter().filter(|one| one.joining.is_none());
         let joined = BTreeSet::from_iter(joined.map(|one| one.id));
         let mut hosts = client::hosts(&reader)?;
-        hosts.retain(|host| host.is_active() && host.response.calls);
+        hosts.retain(|host| host.is_usable());
         if !IN_BROWSER && !joined.is_empty() && hosts.is_empty() {
             for (_, peer) in private.device_peers()? {
                 holder(&mut all, &peer).communities.extend(&joined);

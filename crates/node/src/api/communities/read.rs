@@ -64,7 +64,7 @@ impl Snapshot<'_> {
         let mut hosts = client::for_links(&self.reader)?.into_iter();
         let origin = hosts.find_map(|host| {
             host.web_origin()
-                .filter(|_| host.response.calls && !view.private)
+                .filter(|_| host.is_usable() && !view.private)
         });
         view.page = origin.map(|origin| format!("{origin}/c/{id}/"));
         Ok(view)

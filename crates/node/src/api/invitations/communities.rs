@@ -192,7 +192,7 @@ impl Invitations<'_> {
             lifetime: Some(MAX_LIFETIME),
             ..LinkOptions::to(Some(id))
         };
-        let new = Box::pin(self.create_with(link, options)).await?;
+        let new = Box::pin(self.create(link, options)).await?;
         if new.url == new.link {
             self.revoke_one(&new.id).await?;
             return Err(InvitationError::NoShortLink);

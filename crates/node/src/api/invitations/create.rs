@@ -5,9 +5,7 @@ use ourspace_e2ee::{
     invitation::{Invitation, Ticket},
     link_keys,
 };
-use ourspace_platform::task::block_on;
 use ourspace_protocol::{
-    hash::sha256,
     host::{
         Blob, PairingCode,
         invitation::{LinkId, MAX_LIFETIME, MAX_USES},
@@ -23,10 +21,7 @@ use super::{InvitationError, Invitations, Result, find, guest_code, with_code};
 use crate::{
     api::Wake,
     home::ticket_keys,
-    hosting::{
-        client::{self, Host},
-        guests::CODE_LIFETIME,
-    },
+    hosting::client::{self, Host},
     identity::device_key_of,
     messages::{
         ChatError,
@@ -98,7 +93,7 @@ pub struct NewInvitation {
     /// The link to share, which works on every device. It is a secret: anyone who has it can accept it. It is
     /// short if your mirror has the invitation, and else the same as `link`.
     pub url: String,
-    /// The long form, which also works without that mirror, and for release 0.4.0.
+    /// The long form, which also works without that mirror.
     pub link: String,
     /// When it expires (RFC 3339).
     pub expires: String,
@@ -110,14 +105,6 @@ pub struct NewInvitation {
 
 ourspace_store::redacted_debug!(NewInvitation);
 
-/// How the long form of a new link is written.
-enum Form<'a> {
-    /// As a web link with the node's peers, which this invite link has.
-    Web(&'a str),
-    /// For the browser app at a URL, with a guest code that is spent in advance.
-    Phone(&'a str, &'a PairingCode),
-}
-
 impl Invitations<'_> {
     /// The mirror that keeps new links. A Tor-only account names none, because its address could identify the user.
     fn mirror(self) -> Result<Option<Host>> {
@@ -125,7 +112,7 @@ impl Invitations<'_> {
             return Ok(None);
         }
         let mut all = client::for_links(&self.0.home().store().read()?)?;
-        all.retain(|host| host.response.calls);
+        all.retain(Host::is_usable);
         Ok(all
             .into_iter()
             .min_by_key(|host| (host.successor.is_some(), host.app().is_none())))
@@ -146,21 +133,16 @@ impl Invitations<'_> {
         self.known_places()
     }
 
-    /// The same, as of the mirror's last response.
+    /// The free guest places that the mirror last reported.
     pub fn known_places(self) -> Result<Option<u32>> {
         Ok(self.mirror()?.and_then(|host| host.response.guests))
-    }
-
-    /// [Creates](Self::create_with) an invitation to be friends or to a group, with the default options.
-    pub fn create(self, link: &str, group: Option<Peer>) -> Result<NewInvitation> {
-        block_on(self.create_with(link, LinkOptions::to(group)))
     }
 
     /// Turns the node's invite link into an invitation, and has the user's mirror keep that.
     ///
     /// It blocks its thread, although it is `async`.
-    pub async fn create_with(self, link: &str, options: LinkOptions) -> Result<NewInvitation> {
-        let id = self.issue(options, &Form::Web(link))?;
+    pub async fn create(self, link: &str, options: LinkOptions) -> Result<NewInvitation> {
+        let id = self.issue(options, link)?;
         self.publish(id).await
     }
 
@@ -186,7 +168,7 @@ impl Invitations<'_> {
         {
             return Ok(None);
         }
-        let id = self.issue(LinkOptions::to(group), &Form::Web(link))?;
+        let id = self.issue(LinkOptions::to(group), link)?;
         self.update(&id, |link| {
             link.issued.iter_mut().for_each(|one| one.is_spare = true);
         })?;
@@ -225,22 +207,8 @@ impl Invitations<'_> {
         self.describe(&self.find(id)?.terms.id, Some(link))
     }
 
-    /// Creates an invitation that opens the browser app, and spends a guest code on it in advance.
-    ///
-    /// It blocks its thread, although it is `async`.
-    pub async fn create_for_phone(self, group: Option<Peer>) -> Result<NewInvitation> {
-        self.check_admin(group)?;
-        let (app, code) = self.0.hosts().invite_browser(group).await?;
-        let options = LinkOptions {
-            lifetime: Some(CODE_LIFETIME),
-            ..LinkOptions::to(group)
-        };
-        let id = self.issue(options, &Form::Phone(&app, &code))?;
-        self.publish(id).await
-    }
-
-    /// Makes and stores a new link.
-    fn issue(self, options: LinkOptions, form: &Form<'_>) -> Result<LinkId> {
+    /// Makes and stores a new link with the peers of the node's `invite` link.
+    fn issue(self, options: LinkOptions, invite: &str) -> Result<LinkId> {
         options.check()?;
         self.check_admin(options.group)?;
         let community = self.moderated(options.group)?;
@@ -266,7 +234,7 @@ impl Invitations<'_> {
             Some(_) => rng.key().0.into(),
             None => {
                 let device = device_key_of(node.home()).map_err(FriendError::from)?;
-                ticket_keys::key(private, &device, None)?
+                ticket_keys::key(private, &device)?
             }
         };
         let expires = match options.lifetime {
@@ -292,7 +260,7 @@ impl Invitations<'_> {
             addresses.truncate(MIRROR_ADDRESSES);
             PairingCode::new(secret.guest_secret(), host.peer, addresses)
         });
-        let (link, kept) = self.encode(invitation, options, form, code.as_ref())?;
+        let (link, kept) = self.encode(invitation, invite, code.as_ref())?;
         let sealed = link_keys::seal(&secret.key(), &[], kept.as_bytes());
         let terms = LinkTerms {
             key: joining::link_key(ticket)?.address(),
@@ -317,10 +285,6 @@ impl Invitations<'_> {
             is_registered: false,
             url: None,
             is_spare: false,
-            guest_code: match form {
-                Form::Phone(_, code) => Some(sha256(&code.secret)),
-                Form::Web(_) => None,
-            },
         });
         self.store_new(&row, ticket, now).map(|()| row.terms.id)
     }
@@ -329,8 +293,7 @@ impl Invitations<'_> {
     fn encode(
         self,
         mut invitation: Invitation,
-        options: LinkOptions,
-        form: &Form<'_>,
+        invite: &str,
         code: Option<&PairingCode>,
     ) -> Result<(String, String)> {
         let node = self.0;
@@ -350,33 +313,19 @@ impl Invitations<'_> {
         }
         // The mirror has the user's feed, so the form that it keeps needs no peers.
         let bare = invitation.encode();
-        Ok(match *form {
-            Form::Phone(app, code) => {
-                let link = with_code(bare, Some(code));
-                (format!("{app}#{link}"), link)
-            }
-            Form::Web(link) => {
-                invitation.link = link.parse().map_err(InvitationError::Link)?;
-                if !mirrors.is_empty() {
-                    let own_peers = invitation.link.peers().iter().map(|one| one.as_str());
-                    invitation.link = Link::new(
-                        own,
-                        mirrors.iter().map(String::as_str).take(2).chain(own_peers),
-                    );
-                }
-                let link = node
-                    .snapshot()?
-                    .web_links(own)?
-                    .invite(&invitation.encode());
-                // Without new choices, it has the form of release 0.4.0.
-                let is_default =
-                    options == LinkOptions::to(options.group) && !invitation.is_community;
-                (
-                    with_code(link, code.filter(|_| !is_default)),
-                    with_code(bare, code),
-                )
-            }
-        })
+        invitation.link = invite.parse().map_err(InvitationError::Link)?;
+        if !mirrors.is_empty() {
+            let own_peers = invitation.link.peers().iter().map(|one| one.as_str());
+            invitation.link = Link::new(
+                own,
+                mirrors.iter().map(String::as_str).take(2).chain(own_peers),
+            );
+        }
+        let link = node
+            .snapshot()?
+            .web_links(own)?
+            .invite(&invitation.encode());
+        Ok((with_code(link, code), with_code(bare, code)))
     }
 
     /// Stores a new link, and for a group or a community signs its authorization.
@@ -422,8 +371,7 @@ impl Invitations<'_> {
     fn describe(self, id: &LinkId, current: Option<&str>) -> Result<NewInvitation> {
         let link = self.load(id)?;
         let mut issued = link.issued.clone().ok_or(InvitationError::NoLink)?;
-        if let Some(current) = current.filter(|_| issued.guest_code.is_none() && !link.is_community)
-        {
+        if let Some(current) = current.filter(|_| !link.is_community) {
             let invitation = Invitation {
                 link: current.parse().map_err(InvitationError::Link)?,
                 ..find(&issued.link)?

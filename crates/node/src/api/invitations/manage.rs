@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     host::invitation::{Denial, LinkId},
@@ -16,7 +15,6 @@ use serde::Serialize;
 use super::{InvitationError, Invitations, Result};
 use crate::{
     api::Wake,
-    home::ticket_keys,
     identity::device_key_of,
     messages::{
         ChatError, ChatState,
@@ -177,7 +175,7 @@ impl Invitations<'_> {
             return Ok(false);
         };
         let device = device_key_of(self.0.home()).map_err(FriendError::from)?;
-        Ok(!tickets::is_own(private, &device, None, issued.ticket)?)
+        Ok(!tickets::is_own(private, &device, issued.ticket)?)
     }
 
     /// The link with an ID that users see.
@@ -199,15 +197,7 @@ impl Invitations<'_> {
     pub async fn revoke_one(self, id: &str) -> Result<bool> {
         let link = self.find(id)?;
         self.check_admin(link.group.map(|id| id.peer()))?;
-        if let Some(code) = link.issued.as_ref().and_then(|one| one.guest_code) {
-            self.0.hosts().revoke_guest_codes(|one| one.hash == code)?;
-        }
         self.revoke_links(&[link]).await
-    }
-
-    /// Like [`Self::revoke_all`], for a caller that is not `async`.
-    pub fn revoke(self, group: Option<Peer>) -> Result<()> {
-        block_on(self.revoke_all(group)).map(drop)
     }
 
     /// Revokes all invitations to be friends, or all links of a group. Returns what [`Self::revoke_one`] does.
@@ -217,14 +207,13 @@ impl Invitations<'_> {
         if self.moderated(group)?.is_none() {
             group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
         }
-        self.0
-            .hosts()
-            .revoke_guest_codes(|one| one.group == group)?;
-        let mut all = self.write(|_, writer| {
-            // This ends the tickets of release 0.4.0, which have no row.
-            ticket_keys::revoke(writer, group)?;
-            Ok(writer.private().documents::<ManagedLink>()?)
-        })?;
+        let mut all = self
+            .0
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .documents::<ManagedLink>()?;
         all.retain(|link| link.group.map(|id| id.peer()) == group && link.revoked.is_none());
         if !all.is_empty() {
             self.check_admin(group)?;

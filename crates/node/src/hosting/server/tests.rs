@@ -1,6 +1,6 @@
 //! A mirror at its limits.
 
-use ourspace_protocol::host::{Blob, LARGE_MESSAGE_BYTES, alerts::Rules};
+use ourspace_protocol::host::{Blob, MESSAGE_BYTES, alerts::Rules};
 use tempfile::TempDir;
 
 use super::*;
@@ -97,7 +97,7 @@ fn rules_for_600_senders_and_200_groups_fit_in_a_request() {
             groups: keys(groups),
             ..Rules::default()
         };
-        assert!(serde_json::to_vec(&rules).unwrap().len() < LARGE_MESSAGE_BYTES * 3 / 4);
+        assert!(serde_json::to_vec(&rules).unwrap().len() < MESSAGE_BYTES * 3 / 4);
         ask(home, 0, |request| {
             request.action = Some(Action::Rules(rules))
         })

@@ -134,19 +134,10 @@ impl Calls {
         self.signals.own_sdp = Some(sdp);
     }
 
-    /// Answers the offer that rings. A client without a description has the caller try Tox.
-    pub(super) fn answer(
-        &mut self,
-        client: CallClient,
-        tracks: Tracks,
-        sdp: Option<Sdp>,
-        now: Millis,
-    ) {
-        if sdp.is_none() {
-            return self.withdraw(Reason::UseTox, now);
-        }
+    /// Answers the offer that rings.
+    pub(super) fn answer(&mut self, client: CallClient, tracks: Tracks, sdp: Sdp, now: Millis) {
         self.attach(client, tracks);
-        (self.answered, self.signals.own_sdp) = (Some(now), sdp);
+        (self.answered, self.signals.own_sdp) = (Some(now), Some(sdp));
         self.update(|view| view.state = CallState::Active);
         self.signal_state(now);
     }
@@ -166,7 +157,8 @@ impl Calls {
     }
 
     /// Ends the call without a record, because another takes its place.
-    fn withdraw(&mut self, reason: Reason, now: Millis) {
+    fn withdraw(&mut self, now: Millis) {
+        let reason = Reason::Elsewhere;
         if let Some((to, &Session { id, .. })) = self.session() {
             self.signals.put(to, id, Phase::End { reason }, now);
         }
@@ -249,9 +241,6 @@ impl Calls {
         use CallOutcome::{Completed, Declined, Elsewhere, Failed, Missed};
         self.update_session(|session| session.reason = Some(reason));
         let outcomes = match reason {
-            Reason::UseTox if self.state() == CallState::Calling => {
-                return self.withdraw(Reason::Elsewhere, now);
-            }
             Reason::Canceled => [Declined, Missed, Missed],
             Reason::Failed => [Declined, Elsewhere, Failed],
             Reason::Elsewhere => [Declined, Elsewhere, Elsewhere],
@@ -282,7 +271,7 @@ impl Calls {
             // Both are calling. The greater ID goes on, and the other side answers it.
             (CallState::Calling, Some((own, _))) if own > id => return,
             (CallState::Calling, Some(_)) => {
-                self.withdraw(Reason::Elsewhere, now);
+                self.withdraw(now);
                 has_crossed = true;
             }
             // That device has lost the call, as in a reload.

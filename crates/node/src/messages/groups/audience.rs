@@ -25,9 +25,8 @@ pub(in crate::messages) fn devices(
     here.readers(private, account).map(eligible)
 }
 
-/// The `MAX_DEVICES` newest devices among those with a prekey.
+/// The `MAX_DEVICES` newest devices.
 fn eligible(mut all: Vec<Reader>) -> Vec<Reader> {
-    all.retain(|one| one.prekey.is_some());
     all.sort_by_key(|one| Reverse(one.created));
     all.truncate(MAX_DEVICES);
     all
@@ -56,7 +55,7 @@ pub(in crate::messages) fn candidates(
 /// Whether an account is in a message's audience: a current member whom the message was written for.
 ///
 /// The audience must name the member's current round, so being added back opens no earlier messages. Unless
-/// the author has signed the audience (release 0.3.0 does not), the message must also not predate the
+/// the author has signed the audience, the message must also not predate the
 /// member's addition.
 pub(super) fn includes(group: &Group, account: Account, entry: &EntryRow) -> bool {
     group.roster.members.get(&account).is_some_and(|member| {
@@ -90,10 +89,7 @@ pub(in crate::messages) fn may_read(
         // Members, even invited ones, need every operation to compute the roster.
         None if entry.is_operation => group.has(account),
         // A device that a member adds later does not get the messages that predate it.
-        None => {
-            includes(group, account, entry)
-                && reader.prekey.is_some_and(|key| entry.number > key.after)
-        }
+        None => includes(group, account, entry) && entry.number > reader.prekey.after,
     }
 }
 

@@ -1,8 +1,8 @@
 //! The links of a group, for its admins: making and revoking them, and admitting those who use them (spec 16.11).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use ourspace_e2ee::group::{GroupId, LinkTerms, Operation};
+use ourspace_e2ee::group::{LinkTerms, Operation};
 use ourspace_protocol::{
     account::Account,
     host::invitation::{Denial, GRACE_PERIOD},
@@ -21,17 +21,12 @@ use crate::{
     people::links::ManagedLink,
 };
 
-/// The setting with the accounts that have presented a ticket of release 0.4.0, each with its group.
-const APPLICANTS: &str = "chat.applicants";
-const MAX_APPLICANTS: usize = 1_000;
 /// The most links of a group that have not expired.
 const MAX_LINKS: usize = 50;
 /// How long the first admin waits for more joins before confirming them. Each further admin waits that much longer.
 const CONFIRMATION_DELAY: Millis = 5_000;
 /// How long a revocation waits for the link's mirror to report the last joins.
 const CLOSING_TIMEOUT: Millis = 15_000;
-
-type Applicants = BTreeSet<(Peer, Account)>;
 
 impl Editor<'_> {
     pub(crate) fn create_link(&mut self, terms: LinkTerms) -> Result<(), ChatError> {
@@ -77,8 +72,7 @@ impl Editor<'_> {
         }
     }
 
-    /// Signs an `add` for the members who have joined by a link. Their membership then outlasts the link, and
-    /// releases that know no links learn of them.
+    /// Signs an `add` for the members who have joined by a link. Their membership then outlasts the link.
     pub(super) fn confirm_joins(&mut self) -> Result<(), ChatError> {
         let mut by_link: BTreeMap<Account, BTreeMap<Account, u32>> = BTreeMap::new();
         let mut joins = Vec::new();
@@ -140,19 +134,8 @@ pub(super) fn confirmation_time(
     )))
 }
 
-/// Queues a request to join with a ticket of release 0.4.0. The caller has checked the ticket.
-pub(crate) fn apply(writer: &Writer<'_>, id: GroupId, account: Account) -> Result<(), StoreError> {
-    let mut all: Applicants = writer.setting(APPLICANTS)?.unwrap_or_default();
-    if all.len() < MAX_APPLICANTS {
-        all.insert((id.peer(), account));
-    }
-    writer.put_setting(APPLICANTS, &all)
-}
-
 /// What an admin's device does about a group's links without the user.
 enum Task {
-    /// Invites someone who has sent a ticket of release 0.4.0.
-    Invite(Account),
     /// Admits or refuses those who have sent this link's ticket.
     Admit(Box<ManagedLink>),
     /// Signs a revocation that was interrupted, or that of a link which has ended, so that no backdated join counts.
@@ -160,9 +143,7 @@ enum Task {
 }
 
 fn tasks(private: Private<'_>, own: Account, now: Millis) -> Result<Vec<(Peer, Task)>, StoreError> {
-    let applicants: Applicants = private.setting(APPLICANTS)?.unwrap_or_default();
-    let invitations = applicants.into_iter();
-    let mut all = Vec::from_iter(invitations.map(|(id, account)| (id, Task::Invite(account))));
+    let mut all = Vec::new();
     for group in Group::all(private)? {
         let mut due = Vec::new();
         for (key, link) in &group.roster.links {
@@ -203,15 +184,6 @@ pub(crate) fn run_tasks(home: &Home, writer: &Writer<'_>, now: Millis) -> Result
             continue;
         };
         manage::edit(home, writer, group, now, |editor| match task {
-            Task::Invite(account) if editor.group.was_expelled(account) => Ok(()),
-            // Such a ticket admits nobody while its issuer is not an admin.
-            Task::Invite(account) => match editor.change(super::ChatChange::Add(vec![account])) {
-                Err(error) if !is_transient(&error) => {
-                    tracing::debug!(%error, "refused a request to join a group");
-                    Ok(())
-                }
-                result => result,
-            },
             Task::Admit(mut row) => {
                 for applicant in std::mem::take(&mut row.applicants) {
                     let account = applicant.account;
@@ -239,5 +211,5 @@ pub(crate) fn run_tasks(home: &Home, writer: &Writer<'_>, now: Millis) -> Result
             Task::Revoke(key) => editor.revoke_link(key),
         })?;
     }
-    Ok(writer.remove_setting(APPLICANTS)?)
+    Ok(())
 }

@@ -124,8 +124,7 @@ impl Editor<'_> {
     }
 
     /// The date for a new entry: the clock's time, but later than whatever the entry replaces or follows
-    /// (spec 16.4, "Dates"). A date that is far ahead is followed only if the entry replaces it, or release
-    /// 0.3.0 wrote it.
+    /// (spec 16.4, "Dates"). A date that is far ahead is followed only if the entry replaces it.
     fn date(&self, body: &Body) -> Result<Millis, ChatError> {
         let private = self.writer.private();
         let group = &self.group;
@@ -152,7 +151,7 @@ impl Editor<'_> {
             .into_iter()
             .chain([group.latest])
             .filter(|date| *date < self.now + MAX_AHEAD);
-        let earlier = recent.chain(replaced).fold(group.last_date, Millis::max);
+        let earlier = recent.chain(replaced).max().unwrap_or(0);
         Ok(self.now.max(earlier.min(history::MAX_DATE) + 1))
     }
 

@@ -24,8 +24,6 @@ use crate::{
 const MAX_INVITATIONS: (usize, usize) = (20, 5);
 /// The most operations of an account that has been an admin, and of any other. Every member stores them all.
 const MAX_OPERATIONS: (usize, usize) = (1_000, 100);
-/// New entries are not dated after one that is further ahead, so nobody can exhaust the dates.
-const HORIZON: Millis = 100 * 365 * 24 * 3_600_000;
 
 /// The user's place in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -68,8 +66,6 @@ pub(crate) struct Group {
     pub(crate) id: GroupId,
     pub(crate) roster: Roster,
     pub(crate) held: Held,
-    /// The greatest date of an entry of release 0.3.0, which orders messages by their dates alone.
-    pub(crate) last_date: Millis,
     /// The date of the entry that was stored last.
     pub(crate) latest: Millis,
     /// The number of the entry with which each former member was removed.
@@ -78,8 +74,6 @@ pub(crate) struct Group {
     pub(crate) owes_receipt: bool,
     /// The count of `copies::rollbacks` when this device last signed.
     pub(crate) rollbacks: u64,
-    /// The accounts that have signed an entry with a release that knows handovers.
-    pub(crate) updated: BTreeSet<Account>,
     pub(crate) vault: VaultProgress,
     /// Whether the stored operations have been parsed by a release that knows handovers and links.
     pub(crate) knows_links: bool,
@@ -199,7 +193,7 @@ impl Group {
     pub(crate) fn have(&self, now: Millis) -> Have {
         Have {
             held: self.held.clone(),
-            until: now.max(self.last_date).max(self.latest),
+            until: now.max(self.latest),
         }
     }
 
@@ -386,23 +380,14 @@ impl Group {
             entry,
         } = *arrival;
         let private = writer.private();
-        let is_legacy = entry.content.context.is_none();
         let is_ahead = entry.date > now + MAX_AHEAD;
-        let date = if is_ahead && !is_legacy {
-            now
-        } else {
-            entry.date
-        };
+        let date = if is_ahead { now } else { entry.date };
         if !private.put_entry(entry, date, payload)? {
             return Ok(false);
         }
         self.is_history_closed |= self.held == Held::default();
         self.held.insert(entry.device, entry.content.seq);
-        self.updated.extend((!is_legacy).then_some(entry.author));
         self.latest = entry.date;
-        if is_legacy && entry.date < now + HORIZON {
-            self.last_date = self.last_date.max(entry.date);
-        }
         if let Body::Operation(operation) = &entry.content.body {
             self.vault.is_due |= entry.author == own || operation.removed() == Some(own);
             self.pacing.last_operation = now;

@@ -57,10 +57,6 @@ impl Editor<'_> {
                     })?;
                     if self.group.is_large() {
                         self.group.pacing.accept(self.now);
-                        // An inviter on release 0.3.0 introduces nobody.
-                        if !self.group.updated.contains(&member.by) {
-                            self.group.enter(self.now);
-                        }
                     }
                 }
                 Some(false) => self.leave()?,

@@ -24,8 +24,7 @@ pub struct ChatView {
     pub id: Peer,
     /// Its name.
     pub name: String,
-    /// What its admins say about it, as plain text; may be empty. Release 0.4.0 leaves it out.
-    #[schemars(skip_serializing_if = "String::is_empty")]
+    /// What its admins say about it, as plain text; may be empty.
     pub description: String,
     /// The user's place in it.
     pub state: ChatState,
@@ -43,10 +42,6 @@ pub struct ChatView {
     /// An admin whom the previous owner also handed the group to. Of two handovers, the earlier counts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub other_handover: Option<Account>,
-    /// After a change of owner, the members who were last seen on release 0.3.0. It ignores the new
-    /// owner's appointments and removals of admins, and so keeps sending to those.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub outdated: Vec<Account>,
     /// Whether the user has used a link, and an admin has yet to approve that.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub awaits_approval: bool,
@@ -77,7 +72,7 @@ pub struct ChatMember {
     pub admin: bool,
     /// False while they are only invited.
     pub joined: bool,
-    /// Whether all their devices run a release without groups.
+    /// Whether they have to upgrade OurSpace before they can join.
     pub needs_update: bool,
 }
 
@@ -156,18 +151,9 @@ impl ChatView {
                 display_name: read::name(reader, account)?,
                 admin: roster.is_admin(account) || owner == Some(account),
                 joined: one.joined,
-                needs_update: !one.joined
-                    && matches!(readers::count(reader.private()?, account, now)?, (0, 1..)),
+                needs_update: !one.joined && readers::is_outdated(reader.private()?, account, now)?,
             });
         }
-        let has_changed_hands = roster.term() > 0 || roster.is_ownerless();
-        let mut outdated = Vec::from_iter(
-            members
-                .iter()
-                .filter(|one| one.joined)
-                .map(|one| one.account),
-        );
-        outdated.retain(|one| has_changed_hands && *one != own && !group.updated.contains(one));
         let link = match group.has(own) {
             true => None,
             false => AcceptedLink::of_group(reader.private()?, group.id)?,
@@ -191,7 +177,6 @@ impl ChatView {
             invited_by: group.inviter(own).filter(|by| *by != own),
             picture: roster.picture.is_some_and(|(_, is_set)| is_set),
             members,
-            outdated,
         })
     }
 }

@@ -242,8 +242,7 @@ impl Plan {
             ..Self::default()
         };
         for one in signals {
-            let mut readers = here.readers(private, one.to)?;
-            readers.retain(|reader| reader.prekey.is_some());
+            let readers = here.readers(private, one.to)?;
             let part = Part::Call(Box::new(one.clone()));
             plan.add(&readers, Item::new(part, one.to, SIGNAL_BYTES, one.queued));
         }
@@ -269,11 +268,10 @@ impl Plan {
         for (readers, items) in &plan.channels {
             for one in readers {
                 state.extend(
-                    one.device.0.into_iter().chain(
-                        one.prekey
-                            .map_or(one.created, |key| key.serial)
-                            .to_be_bytes(),
-                    ),
+                    one.device
+                        .0
+                        .into_iter()
+                        .chain(one.prekey.serial.to_be_bytes()),
                 );
             }
             let accounts = BTreeSet::from_iter(readers.iter().map(|one| one.account));
@@ -344,33 +342,21 @@ impl Plan {
         if all.is_empty() || !here.talks_to(private, to)? {
             return self.displace_all(private, here.own, to);
         }
-        let current: Vec<_> = all
-            .iter()
-            .copied()
-            .filter(|one| one.prekey.is_some())
-            .collect();
         acks.into_iter()
             .for_each(|id| self.add(&all, Item::new(Part::Ack(id), to, 25, here.now)));
         let mut pending = private.pending_messages(peer, None)?;
-        let restricted = private.messages_needing_prekey(peer)?;
         // A device that never returns must not hold up new messages.
         pending.sort_by_key(|one| (!one.receipts.is_empty()).then_some(-one.message.number));
         for one in pending {
-            let readers = if restricted.contains(&one.message.number) {
-                &current
-            } else {
-                &all
-            };
             if self.is_due(
-                readers
-                    .iter()
+                all.iter()
                     .filter(|reader| !one.receipts.contains(&reader.device)),
                 connected,
                 one.queued,
             ) {
                 let size = one.message.text.len() + 200;
                 self.add(
-                    readers,
+                    &all,
                     Item::new(Part::Direct(Box::new(one.message)), to, size, one.queued),
                 );
             }
@@ -382,10 +368,7 @@ impl Plan {
             {
                 let size = 150 + 25 * one.read.len();
                 let changed = one.changed;
-                self.add(
-                    &current,
-                    Item::new(Part::Conversation(one), to, size, changed),
-                );
+                self.add(&all, Item::new(Part::Conversation(one), to, size, changed));
             }
         }
         Ok(())

@@ -85,11 +85,7 @@ pub(in crate::messages) fn empty() -> Carrier {
 }
 
 pub(super) fn reader_tag(reader: &Reader) -> u64 {
-    tag(&[
-        &reader.account.0,
-        &reader.device.0,
-        &reader.prekey.map_or(reader.created, |_| 0).to_be_bytes(),
-    ])
+    tag(&[&reader.account.0, &reader.device.0, &[0; 8]])
 }
 
 impl Slot {
@@ -98,7 +94,7 @@ impl Slot {
         self.readers
             .get(&tag)
             .copied()
-            .filter(|used| reader.prekey.is_none_or(|key| key.serial <= used + 1))
+            .filter(|used| reader.prekey.serial <= used + 1)
     }
 }
 
@@ -237,14 +233,7 @@ impl<'s, 'a> Outbox<'s, 'a> {
                 .slots
                 .values()
                 .filter(|one| one.items.is_empty() && one.seed == seed);
-            let Some(prekey) = reader.prekey else {
-                let mut old = private.recipients_of(reader.account)?;
-                old.retain(|one| one.device == reader.device);
-                self.session.pair(&mut old)?;
-                keys.extend(old.into_iter().filter_map(|one| one.pair));
-                serials.insert(tag, 0);
-                continue;
-            };
+            let prekey = reader.prekey;
             let used = blocks.filter_map(|one| one.serial(tag, reader)).max();
             unpaired.extend(used.is_none().then_some((reader, prekey.serial)));
             serials.insert(tag, used.unwrap_or(prekey.serial));
@@ -292,7 +281,7 @@ impl<'s, 'a> Outbox<'s, 'a> {
             peers.extend(item.message(private)?.filter(is_new).map(|one| one.peer));
         }
         let callee = items.iter().find_map(|one| one.callee()).map(Peer::Account);
-        // A mirror of an older release knows only the ordinary hint.
+        // The mirror looks for a call's hint only in an envelope that has the conversation's.
         peers.extend(callee);
         let mut keys = Vec::new();
         for peer in peers {

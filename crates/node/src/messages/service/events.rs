@@ -144,7 +144,6 @@ impl Service<'_> {
         ) else {
             return Ok(());
         };
-        connection.has_webrtc |= more.webrtc;
         if connection.account.replace(packet.account).is_none() {
             self.downloads.request_soon();
         }

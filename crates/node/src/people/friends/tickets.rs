@@ -2,7 +2,7 @@
 //! so devices need not agree on who used it first.
 
 use ourspace_e2ee::{invitation::Ticket, message::AudienceId};
-use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError, Writer};
 use ourspace_wallet::SecretKey;
 use serde::{Deserialize, Serialize};
@@ -42,17 +42,16 @@ pub(super) fn version(
         .map(|one| one.changed))
 }
 
-/// Whether this device has issued a ticket, and has not revoked it.
+/// Whether this device has issued a ticket, and was not restored since.
 pub(crate) fn is_own(
     private: Private<'_>,
     device: &SecretKey,
-    group: Option<Peer>,
     ticket: Ticket,
 ) -> Result<bool, StoreError> {
-    Ok(ticket.is_issued_with(&*ticket_keys::key(private, device, group)?))
+    Ok(ticket.is_issued_with(&*ticket_keys::key(private, device)?))
 }
 
-pub(crate) fn is_in_time(ticket: Ticket, now: Millis) -> bool {
+fn is_in_time(ticket: Ticket, now: Millis) -> bool {
     now <= ticket.expires() + LIFETIME
 }
 
@@ -79,12 +78,10 @@ pub(super) fn claim(
     let id = ticket.id();
     let mut senders: Vec<Account> = writer.setting(&format!("{USED}{id}"))?.unwrap_or_default();
     let is_valid = is_in_time(ticket, now)
-        && match &mut link {
-            Some(link) => link.revoked.is_none() && link.take_use(account),
-            // The invitations of release 0.4.0 have no row, and one use.
-            None => senders.is_empty(),
-        };
-    let accepted = link.as_ref().map_or(1, |link| link.friends.len());
+        && link
+            .as_mut()
+            .is_some_and(|link| link.revoked.is_none() && link.take_use(account));
+    let accepted = link.as_ref().map_or(0, |link| link.friends.len());
     if !is_valid && senders.len() >= accepted + MAX_ANSWERS {
         return Ok(false);
     }

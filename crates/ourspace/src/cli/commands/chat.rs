@@ -279,9 +279,6 @@ Some(new) => format!("warning: {} has moved to {new}. Once they have confirmed t
 None => format!("warning: the key of {} was reported lost or stolen, so it gets no messages; see `ourspace moves`", one.account),
 });
     }
-    for account in &chat.outdated {
-        context.output.say(format!("warning: {account} may have to update OurSpace. Release 0.3.0 does not know the new owner, and may keep sending messages to people who were removed"));
-    }
     if let Some(other) = chat.other_handover {
         context.output.say(format!("note: the group was handed over twice. The earlier handover counts, and {other} is an admin"));
     }

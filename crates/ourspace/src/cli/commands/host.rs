@@ -156,15 +156,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                     .as_ref()
                     .map_or(!host.moving, |id| id.trim() == host.id)
             }) {
-                match &host.backup {
-                    Some(backup) if backup.pending => {
-                        return Err(Failure::refused(Explain::english().host(host.state).text));
-                    }
-                    Some(HostBackup {
-                        problem: Some(problem),
-                        ..
-                    }) => return Err(Failure::refused(problem.clone())),
-                    _ => {}
+                if host.backup.pending {
+                    return Err(Failure::refused(Explain::english().host(host.state).text));
+                } else if let Some(problem) = &host.backup.problem {
+                    return Err(Failure::refused(problem.clone()));
                 }
             }
         }
@@ -274,10 +269,11 @@ fn wait_for_backups(node: &Node, context: &Context) -> Result<HostingView, Failu
     context.notify_daemon()?;
     loop {
         let view = node.hosting()?;
-        if !view.hosts.iter().any(|host| {
-            host.state < HostState::Unreachable
-                && host.backup.as_ref().is_some_and(|backup| backup.pending)
-        }) {
+        if !view
+            .hosts
+            .iter()
+            .any(|host| host.state < HostState::Unreachable && host.backup.pending)
+        {
             return Ok(view);
         }
         launch::link(&context.home).ok_or(HostError::NotRunning)?;
@@ -318,9 +314,7 @@ fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
 }
 
 fn failed_backup(host: &HostView) -> Option<&HostBackup> {
-    host.backup
-        .as_ref()
-        .filter(|backup| backup.enabled && backup.problem.is_some())
+    Some(&host.backup).filter(|backup| backup.enabled && backup.problem.is_some())
 }
 
 fn describe_host(host: &HostView) -> Vec<String> {

@@ -107,9 +107,6 @@ pub(super) struct Create {
     /// Don't ask if your mirror has fewer places than the link has uses
     #[arg(long)]
     yes: bool,
-    /// For a mirror on release 0.4.0: open its browser app, and spend a guest code now
-    #[arg(long, conflicts_with_all = ["uses", "expires", "approve", "history"])]
-    phone: bool,
     /// Save it as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
@@ -268,17 +265,6 @@ fn create(
 ) -> Result<(), Failure> {
     let invitations = node.invitations();
     arguments.qr.as_deref().map(qr::check).transpose()?;
-    if arguments.phone {
-        let new = block_on(invitations.create_for_phone(group))?;
-        let picture = qr::show(&new.link, arguments.qr.as_deref())?;
-        context
-            .output
-            .answer(&new, format!("{picture}{}", new.link))?;
-        context
-            .output
-            .say("One person can open it on their phone, within seven days.");
-        return Ok(());
-    }
     let options = LinkOptions {
         group,
         uses: arguments.uses,
@@ -314,7 +300,7 @@ fn create(
     }
     let network = control::network(&context.home)?;
     let link = invite_link::of(node.account(), &network).to_string();
-    let new = block_on(invitations.create_with(&link, options))?;
+    let new = block_on(invitations.create(&link, options))?;
     let picture = qr::show(&new.url, arguments.qr.as_deref())?;
     let text = match group {
         Some(_) => new.url.clone(),

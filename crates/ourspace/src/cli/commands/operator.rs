@@ -314,7 +314,7 @@ pub(super) fn describe_mirror(mirror: &MirrorStatus, is_local: bool) -> Vec<Stri
         lines.extend(user.sponsor.map(|sponsor| format!("  guest of {sponsor}")));
         lines.push(format!(
             "  {}{}, {}, {seen}",
-            Explain::english().quota(user.used, user.quota, Some(user.usage)),
+            Explain::english().quota(user.used, user.quota, user.usage),
             if user.over_quota { " (over quota)" } else { "" },
             counted(user.accounts as u64, "other feed"),
         ));

@@ -236,11 +236,7 @@ impl Plan {
                 self.wait_until(seen + wait);
             }
         }
-        let known_after = all
-            .iter()
-            .filter_map(|one| Some(one.prekey?.after))
-            .max()
-            .unwrap_or(0);
+        let known_after = all.iter().map(|one| one.prekey.after).max().unwrap_or(0);
         Ok(Recipients {
             group,
             here,

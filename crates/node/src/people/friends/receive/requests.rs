@@ -65,13 +65,7 @@ pub(crate) fn requests(
                             link.present(Applicant::new(&prekey, &name, ticket, signing_key, now));
                             private.put_document(&link).map(|()| true)?
                         }
-                        // The links of release 0.4.0 are known only by their tickets.
-                        None => {
-                            let request = extension::Request::Join { group, ticket };
-                            tickets::is_in_time(ticket, now)
-                                && tickets::is_own(private, &device, Some(group.peer()), ticket)?
-                                && store_chat(writer, prekey.account, &name, request)?
-                        }
+                        None => false,
                     }
                 }
                 Ok(Opened::Payment(key, name, claim)) => {
@@ -162,7 +156,7 @@ impl Receiver<'_> {
             return Ok(false);
         }
         let is_invited = match request.ticket {
-            Some(ticket) if tickets::is_own(private, device, None, ticket)? => {
+            Some(ticket) if tickets::is_own(private, device, ticket)? => {
                 let applicant = request
                     .signing_key
                     .map(|signing_key| Applicant::new(key, name, ticket, signing_key, self.now));

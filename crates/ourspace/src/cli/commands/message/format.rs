@@ -39,6 +39,7 @@ pub(super) fn message(one: &MessageView) -> String {
         Delivery::Waiting => {
             let why = match one.waiting {
                 Some("moved") => ": the account has moved, see `ourspace moves`",
+                Some("outdated") => ": they have to upgrade OurSpace",
                 Some("expired") => ": they have to renew their device",
                 Some(_) => ": this device cannot publish, see `ourspace status`",
                 None => "",
@@ -188,9 +189,6 @@ pub(super) fn notes(ContactView { details, .. }: &ContactView) -> String {
             format!("\nnew messages disappear {seconds} seconds after they are read")
         }),
     );
-    text.extend(details.old_devices.iter().map(|account| {
-        format!("\nno forward secrecy: a device of {account} runs an older release")
-    }));
     text.extend(
         details
             .draft
