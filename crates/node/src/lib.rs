@@ -20,6 +20,7 @@
 //! | [`hosting`] | always-on mirrors and phone alerts |
 //! | [`recovery`] | status, backups, repair, guardians and moves |
 //! | [`blog`] | articles and the website |
+//! | `upgrade` | one-time repairs of what earlier releases have stored |
 //! | [`api`] | the facade over all of these |
 //! | [`background`] | the service loops of a running node, which call the facade |
 //!
@@ -44,5 +45,6 @@ pub mod publishing;
 pub mod reading;
 pub mod recovery;
 pub mod sync;
+mod upgrade;
 
 pub use home::{Home, HomeError};

@@ -28,7 +28,7 @@ pub struct NetworkView {
     pub relayed: RelayedView,
     /// Named event counters.
     pub counts: BTreeMap<String, u64>,
-    /// How it is reached, and what it is searching for. An older node that still runs sends none.
+    /// How it is reached, and what it is searching for.
     #[serde(default)]
     pub connectivity: Connectivity,
     /// Addresses of the user's always-on mirrors.

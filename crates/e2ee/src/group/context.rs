@@ -10,7 +10,7 @@ use crate::{chat::MessageId, encoding};
 pub const MAX_SEEN: usize = 100;
 pub(super) const TAG_BYTES: usize = 8;
 
-/// The causal past of an entry. Release 0.3.0 neither writes nor reads it.
+/// The causal past of an entry. Entries that were signed before 0.4.0 have none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Context {

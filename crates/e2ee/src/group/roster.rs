@@ -441,7 +441,7 @@ impl Roster {
         self.appointments
             .iter()
             .filter(|(_, admin)| **admin == account)
-            // An `appoint` is preferred, because release 0.3.0 knows no handovers.
+            // An `appoint` is preferred, because it outlasts a handover that loses to another.
             .min_by_key(|(id, _)| self.handovers.contains(id))
             .map(|(id, _)| *id)
     }

@@ -45,7 +45,6 @@ struct Memory {
 
 impl Node {
     pub(super) async fn watch_account(self: &Arc<Self>) {
-        self.run_job(Self::search_successors).await;
         let memory = Arc::new(Mutex::new(Memory::default()));
         let mut watcher = self
             .home()
@@ -85,6 +84,9 @@ impl Node {
         if self.home().is_mirror_only()? || !self.home().may_sign_unasked()? {
             return self.exchange_claims(memory);
         }
+        if let Err(error) = crate::upgrade::finish(self.home(), self.safe_time()) {
+            tracing::debug!(%error, "could not finish the upgrade yet");
+        }
         let results = [
             self.correct_dates().map_err(MoveError::from),
             self.exchange_claims(memory),
@@ -93,20 +95,6 @@ impl Node {
             self.sync_preferences().map_err(MoveError::from),
         ];
         results.into_iter().collect()
-    }
-
-    /// Finds the proof of the successors that release 0.2.0 stored without it.
-    fn search_successors(&self) -> Result<(), MoveError> {
-        if !successors::any_stored_by_0_2(&self.home().store().read()?)? {
-            return Ok(());
-        }
-        let follows = self.home().store().read()?.follows()?;
-        for follow in follows {
-            if successors::stored_by_0_2(&self.home().store().read()?, follow.account)?.is_some() {
-                successors::search(self.home(), follow.account, self.now())?;
-            }
-        }
-        Ok(())
     }
 
     /// Redates what was signed ahead, once peers agree with the clock.
@@ -205,13 +193,10 @@ impl Node {
         let now = self.now();
         let times = (now, self.daemon().peer_time());
         if device_trust::is_due(home.store().read()?.private()?, own, times)? {
-            let this = device_key_of(home)?.address();
-            self.notified(home.store().write(|writer| {
-                if !device_trust::has_begun(writer.private())? {
-                    device_trust::begin(writer, own, this)?;
-                }
-                device_trust::review(writer, own, times)
-            }))?;
+            self.notified(
+                home.store()
+                    .write(|writer| device_trust::review(writer, own, times)),
+            )?;
         }
         let reader = home.store().read()?;
         let generation = Some(reader.private()?.generation()?);

@@ -82,15 +82,11 @@ impl Node {
         Ok(())
     }
 
-    /// Release 0.3.0 stored only when the draft was saved.
     fn confirmed_time(&self, id: ItemId) -> Result<Millis, ArticleError> {
         let reader = self.home().store().read()?;
-        Ok(
-            match drafts::confirmed_times(reader.private()?)?.remove(&id) {
-                Some(time) => time,
-                None => drafts::get(reader.private()?, id)?.map_or(0, |draft| draft.revision),
-            },
-        )
+        Ok(drafts::confirmed_times(reader.private()?)?
+            .remove(&id)
+            .unwrap_or(0))
     }
 
     /// Whether the time of a draft has really come. If that is unknown, the draft says so.

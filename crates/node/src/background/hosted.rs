@@ -34,8 +34,6 @@ const MAX_SENDING: usize = 64;
 
 impl Node {
     pub(super) async fn watch_hosted(self: &Arc<Self>) {
-        self.run_job(|node| node.home().store().write(feeds::index_earlier_users))
-            .await;
         let mut watcher = self.home().changes().watch_store(INTERVAL);
         let mut sending = FuturesUnordered::new();
         let mut swept: Option<Instant> = None;

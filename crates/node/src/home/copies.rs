@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use ourspace_platform::fs::{arrival_time, copy_fingerprint};
+use ourspace_platform::fs::copy_fingerprint;
 use ourspace_protocol::{account::Account, time::MAX_MILLIS};
 use ourspace_store::{Private, Store, StoreError, Writer};
 use ourspace_wallet::device;
@@ -36,8 +36,6 @@ pub(super) fn check(store: &Store, own: Account) -> Result<(), StoreError> {
         if stored.is_some() {
             mark(writer, own, key.address())?;
             held::hold(writer, own, MAX_MILLIS)?;
-        } else if is_early_copy(writer, store.home(), own)? {
-            transitions::copy_suspected(writer)?;
         }
         writer.put_setting(FINGERPRINT, &current)
     });
@@ -45,21 +43,6 @@ pub(super) fn check(store: &Store, own: Account) -> Result<(), StoreError> {
         Err(StoreError::Full) if stored.is_none() => Ok(()),
         result => result,
     }
-}
-
-/// Whether a data directory with friends comes from a release that stored no fingerprint, and its device key
-/// was put in place after the last record was signed.
-fn is_early_copy(writer: &Writer<'_>, home: &Path, own: Account) -> Result<bool, StoreError> {
-    let private = writer.private();
-    if private.remembers_own_records()? || private.added_friends()?.is_empty() {
-        return Ok(false);
-    }
-    let heads = writer.heads(own)?;
-    let signed = heads.newest().map(|head| head.record().timestamp);
-    let placed = arrival_time(&home.join(super::DEVICE_KEY)).ok();
-    Ok(placed
-        .zip(signed)
-        .is_some_and(|(placed, signed)| placed > signed))
 }
 
 /// Pauses the node, and unconfirms its friends and groups.

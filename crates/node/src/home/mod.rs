@@ -52,7 +52,7 @@ pub(crate) const DAMAGED: &str = "node.damaged";
 /// The file that identifies a data directory.
 pub(crate) const DATABASE: &str = "store.db";
 pub(crate) const KEYSTORE: &str = "keys/account.json";
-const DEVICE_KEY: &str = "keys/device.json";
+pub(crate) const DEVICE_KEY: &str = "keys/device.json";
 /// The key of the device that a restore has replaced. It signs nothing, and is in no backup.
 pub(crate) const FORMER_DEVICE_KEY: &str = "keys/former-device.json";
 
@@ -133,6 +133,7 @@ impl Home {
         if let Err(error) = Header::repair(self.path()) {
             tracing::warn!(%error, "could not keep a second copy of the storage key");
         }
+        self.upgrade()?;
         self.check_copy()?;
         Ok(self)
     }
@@ -179,6 +180,12 @@ impl Home {
         }
         let home = Self::of_store(store?);
         let account = home.account()?;
+        // On a read-only disk, or beside a writer, the data is read as it is.
+        if home.needs_upgrade()?
+            && let Ok(writable) = Store::open(path)
+        {
+            Self::of_store(writable).upgrade()?;
+        }
         tracing::debug!(home = %path.display(), %account, "opened the data directory for reading");
         Ok(home)
     }

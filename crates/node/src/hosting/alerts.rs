@@ -120,7 +120,7 @@ pub(crate) fn parse_topic(text: &str) -> Result<Url, HostError> {
     is_valid.then_some(url).ok_or(HostError::Topic)
 }
 
-/// Moves `user:password@` or `:token@` to ntfy's `auth` parameter, which mirrors of every release send.
+/// Moves `user:password@` or `:token@` to ntfy's `auth` parameter, so that the mirror needs only the URL.
 fn with_auth_parameter(mut url: Url) -> Option<Url> {
     let [user, password] = [url.username(), url.password().unwrap_or_default()]
         .map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned());

@@ -10,27 +10,15 @@ use ourspace_store::{Follow, StoreError, Writer};
 
 use super::{
     quota,
-    user::{USERS, User, key},
+    user::{User, key},
 };
 use crate::sync::mirror::text_limit;
 
-fn wanted(user: &User) -> BTreeSet<Account> {
+/// The accounts whose feeds are kept for a user.
+pub(crate) fn wanted(user: &User) -> BTreeSet<Account> {
     let mut all = user.accounts();
     all.extend((!user.devices.is_empty()).then_some(user.account));
     all
-}
-
-/// Fills the index of a mirror from release 0.3.0, which had none.
-pub(crate) fn index_earlier_users(writer: &Writer<'_>) -> Result<(), StoreError> {
-    if writer.private().has_hosted_feeds()? {
-        return Ok(());
-    }
-    for user in writer.settings_under::<User>(USERS)? {
-        for feed in wanted(&user) {
-            writer.private().set_hosted_feed(user.account, feed, true)?;
-        }
-    }
-    Ok(())
 }
 
 /// Applies one user's changes, at a cost that does not depend on the other users.

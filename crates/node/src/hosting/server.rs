@@ -322,7 +322,6 @@ pub(crate) fn set_quota(
 
 /// Stores a user, or removes one without devices, and updates the follows.
 fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<(), HostError> {
-    feeds::index_earlier_users(writer)?;
     let account = user.account;
     let old: Option<User> = writer.setting(&key(account))?;
     for device in old.iter().flat_map(|old| old.devices.keys()) {

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::alerts::parse_topic;
 
 pub(crate) const MAX_USERS: usize = 250;
-pub(super) const USERS: &str = "host.user/";
+pub(crate) const USERS: &str = "host.user/";
 /// Beyond these, a user's least recently seen device and a device's oldest lookup are dropped.
 const MAX_DEVICES: usize = 8;
 const MAX_LOOKUPS: usize = 100;

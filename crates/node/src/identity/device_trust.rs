@@ -138,16 +138,15 @@ pub(crate) fn stayed(heads: &Heads, grant: &Grant) -> bool {
         .any(|head| head.get().grant.is_none() && head.record().timestamp == grant.issued_at)
 }
 
-/// Starts the list of a new data directory, or of a restored one with a new device key.
+/// Starts the list with the devices that are known, or hands it to the new device key of a restored data directory.
 pub(crate) fn begin(writer: &Writer<'_>, own: Account, this: Account) -> Result<(), StoreError> {
     let private = writer.private();
     let mut trust = private.setting(SETTING)?.unwrap_or(Trust::new(this));
     let before = std::mem::replace(&mut trust.this, this);
     let epoch = epoch(private, own)?;
-    // Earlier releases shared everything with every device.
-    let is_upgrade = private.setting::<Trust>(SETTING)?.is_none();
+    let is_first = private.setting::<Trust>(SETTING)?.is_none();
     for device in devices(private, own, epoch)?.into_keys() {
-        if device != this && (is_upgrade || device == before) {
+        if device != this && (is_first || device == before) {
             trust.put(Entry {
                 device,
                 epoch,
@@ -156,15 +155,6 @@ pub(crate) fn begin(writer: &Writer<'_>, own: Account, this: Account) -> Result<
                 sent: None,
             });
         }
-    }
-    // They also left vault keys and guardians' shares unread.
-    for account in private
-        .added_friends()?
-        .into_iter()
-        .chain([own])
-        .filter(|_| is_upgrade)
-    {
-        private.requeue(account, CarrierState::Locked)?;
     }
     trust.store(writer)
 }
@@ -235,7 +225,7 @@ fn reviewed(
 
 /// Whether [`review`] would change anything.
 pub(crate) fn is_due(private: Private<'_>, own: Account, times: Times) -> Result<bool, StoreError> {
-    Ok(!has_begun(private)? || reviewed(private, own, times)?.is_some())
+    Ok(reviewed(private, own, times)?.is_some())
 }
 
 pub(crate) fn has_begun(private: Private<'_>) -> Result<bool, StoreError> {

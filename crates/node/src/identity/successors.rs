@@ -130,21 +130,15 @@ pub(crate) fn known(reader: &Reader<'_>, account: Account) -> Result<Option<Acco
     }
     let strangers: Vec<(Account, Account)> = reader.setting(STRANGERS)?.unwrap_or_default();
     let heard = strangers.into_iter().find(|(old, _)| *old == account);
-    Ok(heard
-        .map(|(_, new)| new)
-        .or(stored_by_0_2(reader, account)?))
+    Ok(heard.map(|(_, new)| new).or(unproven(reader, account)?))
 }
 
-/// The successor that release 0.2.0 stored, without its proof.
-pub(crate) fn stored_by_0_2(
+/// A successor that was stored without its proof. It only causes a warning.
+pub(crate) fn unproven(
     reader: &Reader<'_>,
     account: Account,
 ) -> Result<Option<Account>, StoreError> {
     reader.setting(&format!("successor/{account}"))
-}
-
-pub(crate) fn any_stored_by_0_2(reader: &Reader<'_>) -> Result<bool, StoreError> {
-    Ok(!reader.settings_under::<Account>("successor/")?.is_empty())
 }
 
 /// Searches an account's mailbox and its stored followers' profiles for claims.

@@ -26,7 +26,7 @@ pub(crate) struct Conversation {
     /// The same on another of the user's devices.
     #[serde(default)]
     read_there: Vec<MessageId>,
-    /// The date up to which a device of release 0.3.0 has read it.
+    /// The date up to which another device has read it, if that named no messages.
     read_elsewhere: Millis,
 }
 

@@ -5,7 +5,7 @@ mod plan;
 mod queue_cache;
 mod restored;
 mod seal;
-pub(super) mod slots;
+pub(crate) mod slots;
 
 use std::collections::BTreeSet;
 
@@ -47,8 +47,6 @@ const PUBLISHED: &str = "messages.outbox";
 pub(crate) const DEVICES: &str = "messages.devices";
 /// The setting with the time at which a revoked device's Tox ID was taken out of the profile.
 pub(super) const REPLACE_TOX_ID: &str = "messages.tox_id_removed";
-/// The setting that is present once the prekeys that release 0.2.0 skipped are queued.
-const UPGRADED: &str = "chat.upgraded";
 
 pub(super) struct Outcome {
     pub(super) has_published: bool,
@@ -133,18 +131,7 @@ pub(super) fn rotate(home: &Home, here: Here) -> Result<bool, MessageError> {
                 here.now,
                 &mut attach::rng()?,
             );
-    let is_upgraded = private.setting::<bool>(UPGRADED)?.is_some();
     drop(reader);
-    if !is_upgraded {
-        home.store().write(|writer| {
-            let private = writer.private();
-            private
-                .recipients()?
-                .iter()
-                .try_for_each(|one| private.requeue(one.account, CarrierState::Locked))?;
-            writer.put_setting(UPGRADED, &true)
-        })?;
-    }
     Ok(!is_current
         && session::run(home, here.now, None, |session| session.prekey())?
             .1

@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// How long recipients have to fetch the outbox of such a device.
-const RETENTION: Millis = 90 * 24 * 3_600_000;
+pub(crate) const RETENTION: Millis = 90 * 24 * 3_600_000;
 
 /// Replaces a revoked device's Tox ID in the profile with this device's, and empties old outboxes.
 /// Returns whether it published anything.

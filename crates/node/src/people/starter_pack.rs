@@ -1,6 +1,6 @@
 //! Starter packs: public posts that list accounts to follow (spec 14.6).
 //!
-//! The members are links in the post's text, so every feed reader and older node shows them.
+//! The members are links in the post's text, so every feed reader shows them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The request for other followers of an account, and its response (spec 8.5). Released nodes ignore its kind.
+//! The request for other followers of an account, and its response (spec 8.5).
 
 use super::Topic;
 use crate::{

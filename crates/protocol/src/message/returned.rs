@@ -1,4 +1,4 @@
-//! The hint that an account's author is back online (spec 8.4). Released nodes ignore its kind.
+//! The hint that an account's author is back online (spec 8.4).
 
 use super::Topic;
 use crate::cbor::{CborError, Reader, Writer};

@@ -72,7 +72,7 @@ const ERASURES: [(&str, &str); 2] = [
 
 /// The prefixes of the settings that increments leave out. Each is about this device or this computer, is a
 /// secret that no backup has, or describes stored feeds, which a restored node fetches again.
-pub(crate) const UNLOGGED_SETTINGS: [&str; 36] = [
+pub(crate) const UNLOGGED_SETTINGS: [&str; 35] = [
     "account.phrases/",
     "alerts.browsers",
     "alerts.problem",
@@ -82,7 +82,6 @@ pub(crate) const UNLOGGED_SETTINGS: [&str; 36] = [
     "chat.forked_prekey",
     "chat.outbox",
     "chat.pairs/",
-    "chat.upgraded",
     "compose.keys",
     "contacts.searching",
     "device.link",
@@ -201,7 +200,7 @@ mod tests {
         hosted_link hosted_link_record hosted_size internal_follow item_count join_request \
         known_attachment last_restore last_whole lost_version media_post membership \
         message_ack mirror name_change node node_quiet nostr_version notice numeric_id outbox own_record page page_report pair_key \
-        post prekey private_file private_id private_item private_notice queued_alert reaction record sending_key served \
+        pending_repair post prekey private_file private_id private_item private_notice queued_alert reaction record sending_key served \
         served_file shared_feed stranger tombstone tox_device unindexed unnumbered version volume web_answer";
 
     #[test]

@@ -57,10 +57,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[22],
     ADDED[23],
     ADDED[24],
+    ADDED[25],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 25] = [
+const ADDED: [&str; 26] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -86,10 +87,11 @@ const ADDED: [&str; 25] = [
     include_str!("../../migrations/0036_events.sql"),
     include_str!("../../migrations/0037_communities.sql"),
     include_str!("../../migrations/0038_threads.sql"),
+    include_str!("../../migrations/0039_repairs.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
-/// The layouts of releases 0.1.0 to 0.4.0. They can be read without the rest of [`ADDED`].
-pub(crate) const RELEASED: [i64; 4] = [13, 16, 21, 31];
+/// The layouts of releases 0.1.0 to 0.5.0. They can be read without the rest of [`ADDED`].
+pub(crate) const RELEASED: [i64; 5] = [13, 16, 21, 31, 38];
 /// The first layout in which `followed` has the column `is_followed`.
 const HAS_IS_FOLLOWED: i64 = 25;
 

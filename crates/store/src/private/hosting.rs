@@ -27,10 +27,6 @@ impl Private<'_> {
         )
     }
 
-    pub fn has_hosted_feeds(&self) -> Result<bool> {
-        self.exists("SELECT 1 FROM hosted_feed", [])
-    }
-
     /// Whether a feed is kept for any user.
     pub fn is_hosted_feed(&self, feed: Account) -> Result<bool> {
         self.exists("SELECT 1 FROM hosted_feed WHERE feed = ?", [feed.0])

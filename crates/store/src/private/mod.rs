@@ -50,6 +50,7 @@ mod pending_files;
 pub(crate) mod prekeys;
 mod queued_alerts;
 mod recovery;
+mod repairs;
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, heads::Heads, verify::Verified};
 use rusqlite::{Params, Row};

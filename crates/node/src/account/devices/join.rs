@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Starts the confirmation codes of a Tor-only home, so that its account's new devices are Tor-only
-/// too. No part of such a code is a valid ordinary one, and older programs refuse it.
+/// too. No part of such a code is a valid ordinary one.
 const TOR_ONLY_PREFIX: &str = "ourspace-grant:tor:";
 /// Longer text is left for [`decode_answer`] to refuse.
 const CODE_BYTES: usize = 16 * 1024;

@@ -347,7 +347,6 @@ pub fn grant(
     consent: Consent<'_>,
 ) -> Result<Verified<SignedGrant>, DevicesError> {
     let device = grant.device;
-    let this = device_key_of(home)?.address();
     let signed = match consent {
         Consent::Key(key) => sign_grant(grant, key)?,
         Consent::Signatures(texts) => {
@@ -358,10 +357,7 @@ pub fn grant(
         }
     };
     home.store().write(|writer| -> Result<(), StoreError> {
-        let Grant { account, epoch, .. } = signed.get().grant;
-        if !device_trust::has_begun(writer.private())? {
-            device_trust::begin(writer, account, this)?;
-        }
+        let epoch = signed.get().grant.epoch;
         writer.put_grant(&signed)?;
         device_trust::decide(
             writer,
@@ -393,9 +389,6 @@ pub(crate) fn set_approval(
             || !device_trust::devices(writer.private(), own, epoch)?.contains_key(&device)
         {
             return Err(DevicesError::Unknown(device));
-        }
-        if !device_trust::has_begun(writer.private())? {
-            device_trust::begin(writer, own, this)?;
         }
         Ok(device_trust::decide(
             writer,

@@ -30,7 +30,7 @@ use crate::{
     },
 };
 
-const CONFIRMED: &str = "drafts.confirmed_times";
+pub(crate) const CONFIRMED: &str = "drafts.confirmed_times";
 /// A draft may outgrow an article, so that the excess is not lost.
 const MAX_BYTES: usize = 8 * limits::TEXT_BYTES;
 /// Up to this many images are kept, also those that the text no longer names.
@@ -150,7 +150,9 @@ pub(crate) fn schedule(
 }
 
 /// For each scheduled draft, a time that has certainly come, whatever the clock says.
-pub(crate) fn confirmed_times(private: Private<'_>) -> Result<BTreeMap<ItemId, Millis>> {
+pub(crate) fn confirmed_times(
+    private: Private<'_>,
+) -> std::result::Result<BTreeMap<ItemId, Millis>, StoreError> {
     Ok(private.setting(CONFIRMED)?.unwrap_or_default())
 }
 

@@ -4,6 +4,7 @@ use ourspace_protocol::{
     feed::{model::Profile, state::FeedState as _},
     time::Millis,
 };
+use ourspace_store::{Reader, StoreError};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -42,6 +43,13 @@ impl Hosted {
     }
 }
 
+/// Whether this device has published the URL of a website on its mirror.
+pub(crate) fn is_announced(reader: &Reader<'_>) -> Result<bool, StoreError> {
+    Ok(reader
+        .setting::<Hosted>(ANNOUNCED)?
+        .is_some_and(|hosted| hosted.url.is_some()))
+}
+
 /// Publishes the field if this device's mirror has changed, and returns whether it has.
 pub(crate) fn announce(home: &Home, now: impl FnOnce() -> Millis) -> Result<bool, WebsiteError> {
     let own = home.account()?;
@@ -65,7 +73,6 @@ pub(crate) fn announce(home: &Home, now: impl FnOnce() -> Millis) -> Result<bool
     drop(reader);
     let now = now();
     home.write(|writer| {
-        WebsiteSettings::publish_local(home, writer, now)?;
         if new.url.is_some() || current.url == old.url {
             publish(home, writer, now, |feed| {
                 in_feed::set_field(feed, FIELD, &new, now)

@@ -189,8 +189,7 @@ impl WebsiteSettings {
         Self::of_feed(&reader.feed(own)?, reader.setting(SETTING)?)
     }
 
-    /// The settings in a feed, with the folder from `local`. If the feed has none, as under release 0.3.0,
-    /// this returns `local`.
+    /// The settings in a feed, with the folder from `local`. If the feed has none, this returns `local`.
     pub(super) fn of_feed(feed: &Feed<'_>, local: Option<Self>) -> Result<Option<Self>, ReadError> {
         let Some(summary) = in_feed::field::<Summary>(&feed.profile()?, SETTING) else {
             return Ok(local);
@@ -266,21 +265,18 @@ impl WebsiteSettings {
         })
     }
 
-    /// Publishes the settings of release 0.3.0. They get the earliest time, so that any from another device win.
-    pub(super) fn publish_local(
-        home: &Home,
-        writer: &Writer<'_>,
-        now: Millis,
-    ) -> Result<(), WebsiteError> {
-        let Some(local) = writer.setting::<Self>(SETTING)? else {
-            return Ok(());
-        };
-        publish(home, writer, now, |feed| {
-            match feed.profile()?.more.contains_key(SETTING) {
-                true => Ok(Changes::default()),
-                false => local.into_changes(feed, 1, true),
-            }
-        })
+    /// This device's settings, if the feed has none.
+    pub(crate) fn unpublished(
+        reader: &Reader<'_>,
+        own: Account,
+    ) -> Result<Option<Self>, ReadError> {
+        let is_published = reader.feed(own)?.profile()?.more.contains_key(SETTING);
+        Ok(reader.setting(SETTING)?.filter(|_| !is_published))
+    }
+
+    /// Publishes the settings with the earliest time, so that any from another device win.
+    pub(crate) fn publish_as_oldest(self, home: &Home, now: Millis) -> Result<(), WebsiteError> {
+        home.write(|writer| publish(home, writer, now, |feed| self.into_changes(feed, 1, true)))
     }
 
     pub(crate) fn apply(&mut self, change: WebsiteChange) -> Result<(), WebsiteError> {

@@ -33,7 +33,7 @@ pub(crate) fn copy_detected(writer: &Writer<'_>, own: Account, device: Account) 
     writer.put_setting(COPIED, &true)
 }
 
-/// Files of an early release look as if they were copied. That is too uncertain for a pause.
+/// Unconfirms the friends of files that look copied, but have no fingerprint. That is too uncertain for a pause.
 pub(crate) fn copy_suspected(writer: &Writer<'_>) -> Result {
     writer.put_setting(STALE, &Confirmed::new())?;
     leave_to_user(writer)?;

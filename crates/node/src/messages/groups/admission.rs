@@ -117,7 +117,7 @@ impl Relay {
 
 /// Whether a former member's entry predates their removal, which shows that by listing it in `seen`.
 ///
-/// A removal by release 0.3.0 has no such list. It lets no operation pass, but every message that is not revoked.
+/// A removal without a context has no such list. It lets no operation pass, but every message that is not revoked.
 fn precedes(private: Private<'_>, entry: &Entry, removal: &Member) -> Result<bool, StoreError> {
     let removal = private
         .entry_payload(removal.operation)?

@@ -114,7 +114,7 @@ impl Editor<'_> {
     }
 
     /// Appoints an account as an admin, and then transfers the group to it. The appointment is all that
-    /// release 0.3.0 sees, and all that remains if another handover wins.
+    /// remains if another handover wins.
     fn transfer(&mut self, account: Account) -> Result<(), ChatError> {
         self.set_admin(account, true)?;
         self.operate(Operation::Transfer {

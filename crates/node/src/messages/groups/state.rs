@@ -57,7 +57,7 @@ pub(crate) struct VaultProgress {
     /// The number of operations.
     pub(super) count: usize,
     /// Whether an operation that a restored device must not miss has been stored since.
-    pub(super) is_due: bool,
+    pub(crate) is_due: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -75,8 +75,6 @@ pub(crate) struct Group {
     /// The count of `copies::rollbacks` when this device last signed.
     pub(crate) rollbacks: u64,
     pub(crate) vault: VaultProgress,
-    /// Whether the stored operations have been parsed by a release that knows handovers and links.
-    pub(crate) knows_links: bool,
     /// Whether every stored message is known to have an audience.
     pub(crate) is_history_closed: bool,
     pub(crate) invitation: Option<Invitation>,
@@ -435,7 +433,7 @@ impl Group {
     }
 
     /// Computes the roster from the stored operations.
-    pub(super) fn update_roster(
+    pub(crate) fn update_roster(
         &mut self,
         private: Private<'_>,
         own: Account,

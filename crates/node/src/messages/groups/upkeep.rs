@@ -1,6 +1,6 @@
 //! What a device signs or asks for in its groups without the user.
 
-use ourspace_e2ee::group::{Entry, Operation};
+use ourspace_e2ee::group::Operation;
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 
@@ -21,32 +21,8 @@ const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
 const REMOVAL_NOTICE: Millis = 13 * REQUEST_INTERVAL;
 
 impl Editor<'_> {
-    /// Parses the operations that releases 0.3.0 and 0.4.0 have stored without understanding all of them.
-    fn upgrade(&mut self) -> Result<(), StoreError> {
-        let private = self.writer.private();
-        for one in private.operations(self.group.id)? {
-            if matches!(
-                one.operation,
-                Operation::Unknown | Operation::Add { .. } | Operation::Join { .. }
-            ) && let Some(payload) = private.entry_payload(one.id)?
-                && let Some(parsed) = Entry::verify(&payload)
-                    .ok()
-                    .and_then(|entry| entry.operation())
-                && parsed != one
-            {
-                private.replace_operation(&parsed)?;
-            }
-        }
-        self.group.knows_links = true;
-        self.group.vault.is_due |= self.group.state(self.own()) == ChatState::Joined;
-        self.group.update_roster(private, self.own())
-    }
-
     /// Does the upkeep that [`is_due`] checks for.
     pub(super) fn maintain(&mut self) -> Result<(), ChatError> {
-        if !self.group.knows_links {
-            self.upgrade()?;
-        }
         let own = self.own();
         if let Some(member) = self.group.roster.members.get(&own).copied() {
             match self.group.accepted.take() {
@@ -157,7 +133,6 @@ fn is_due(
     now: Millis,
 ) -> Result<bool, StoreError> {
     Ok(group.accepted.is_some() && group.has(own)
-        || !group.knows_links
         || needs_request(group, own, now)
         || group.pacing.must_relay(now)
         || group.pacing.awaited_until(now).is_some_and(|at| at <= now)

@@ -58,16 +58,14 @@ impl Outbox<'_, '_> {
         }
         let mut lost_seeds = BTreeSet::new();
         let mut has_inherited = false;
-        for number in 0..slots::carrier_ids(private, self.session.own, self.session.device())?
-            .len()
-            .min(MAX_SLOTS)
-        {
+        let carriers = slots::carrier_ids(private, self.session.own, self.session.device())?;
+        let slots = self.slots.keys().last().map_or(0, |last| last + 1);
+        for number in 0..carriers.len().max(slots) {
             let payload = self.carrier(number)?.payload;
-            // Release 0.3.0 did not record the payload.
             if self
                 .slots
                 .get(&number)
-                .is_some_and(|one| [0, tag(&[&payload])].contains(&one.payload))
+                .is_some_and(|one| one.payload == tag(&[&payload]))
             {
                 continue;
             }

@@ -10,30 +10,24 @@ use ourspace_protocol::{
     feed::model::ItemId,
     time::Millis,
 };
-use ourspace_store::{Delivery, Private, StoreError, StoredMessage};
+use ourspace_store::{Delivery, Private, StoreError, StoredMessage, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::plan::{Item, tag};
 use crate::{
     messages::{hints, readers::Reader},
-    people::friends::{
-        FriendError,
-        prekeys::Prekeys,
-        session::{self, Session},
-    },
+    people::friends::{FriendError, prekeys::Prekeys, session::Session},
 };
 
 pub(super) const MAX_SLOTS: usize = 256;
-/// The number of outbox carriers of release 0.2.0.
-const LEGACY: usize = 4;
 /// How long a message is new to the others after Tox has taken it to one device.
 const HINT_AGE: Millis = 15_000;
 
 /// What a carrier holds: envelopes, or pair keys if it has no items.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Slot {
-    pub(super) number: usize,
+pub(crate) struct Slot {
+    pub(crate) number: usize,
     pub(super) epoch: u64,
     /// Identifies the seed of its pair keys.
     pub(super) seed: u64,
@@ -46,22 +40,18 @@ pub(super) struct Slot {
     /// Whether more such envelopes may be added.
     pub(super) is_open: bool,
     /// Identifies its payload.
-    pub(super) payload: u64,
+    pub(crate) payload: u64,
     /// Set if another copy of this data directory has written it. It stays as it is until then.
     pub(super) inherited_until: Option<Millis>,
 }
 
 /// The ID ends a page, so that a follower downloads a changed carrier without its neighbors.
-pub(super) fn carrier_id(device: Account, number: usize) -> ItemId {
+pub(crate) fn carrier_id(device: Account, number: usize) -> ItemId {
     let name = format!("outbox/{number}/{device}");
     (0..u32::MAX)
         .map(|counter| ItemId::of_import(&format!("{name}/{counter}")))
         .find(ItemId::ends_page)
         .unwrap_or(ItemId([0; 10]))
-}
-
-fn legacy_ids(device: Account) -> impl Iterator<Item = ItemId> {
-    (0..LEGACY).map(move |number| session::fixed_id(&format!("outbox/{number}"), device))
 }
 
 /// The IDs of the outbox carriers that a device of the user's may have.
@@ -70,7 +60,7 @@ pub(in crate::messages) fn carrier_ids(
     own: Account,
     device: Account,
 ) -> Result<Vec<ItemId>, StoreError> {
-    let mut all: Vec<_> = legacy_ids(device).collect();
+    let mut all = Vec::new();
     for id in (0..MAX_SLOTS).map(|number| carrier_id(device, number)) {
         if private.carrier((own, id))?.is_none() {
             break;
@@ -80,7 +70,7 @@ pub(in crate::messages) fn carrier_ids(
     Ok(all)
 }
 
-pub(in crate::messages) fn empty() -> Carrier {
+pub(crate) fn empty() -> Carrier {
     Carrier::new(chat::pack(&[]))
 }
 
@@ -89,6 +79,15 @@ pub(super) fn reader_tag(reader: &Reader) -> u64 {
 }
 
 impl Slot {
+    /// Notes the payload that its carrier has.
+    pub(crate) fn record(&mut self, carrier: &Carrier) {
+        self.payload = tag(&[&carrier.payload]);
+    }
+
+    pub(crate) fn save(&self, writer: &Writer<'_>, device: Account) -> Result<(), StoreError> {
+        writer.put_setting(&format!("{}{}", prefix(device), self.number), self)
+    }
+
     /// The serial number that was used for a reader, if it is their current prekey or the one before.
     pub(super) fn serial(&self, tag: u64, reader: &Reader) -> Option<u64> {
         self.readers
@@ -102,7 +101,7 @@ fn prefix(device: Account) -> String {
     format!("chat.outbox/{device}/")
 }
 
-pub(super) fn slots_of(private: Private<'_>, device: Account) -> Result<Vec<Slot>, StoreError> {
+pub(crate) fn slots_of(private: Private<'_>, device: Account) -> Result<Vec<Slot>, StoreError> {
     private.settings_under(&prefix(device))
 }
 
@@ -121,21 +120,6 @@ pub(super) struct Outbox<'s, 'a> {
 pub(super) struct Paired {
     pub(super) serials: BTreeMap<u64, u64>,
     pub(super) keys: Vec<Key>,
-}
-
-fn clear_legacy(session: &mut Session<'_>) -> Result<(), FriendError> {
-    for id in legacy_ids(session.device()) {
-        if session
-            .private
-            .carrier((session.own, id))?
-            .as_ref()
-            .and_then(Carrier::read)
-            .is_some_and(|old| old.payload.len() > 1)
-        {
-            session.overwrite(id, &empty())?;
-        }
-    }
-    Ok(())
 }
 
 impl<'s, 'a> Outbox<'s, 'a> {
@@ -163,20 +147,23 @@ impl<'s, 'a> Outbox<'s, 'a> {
         }
         for (number, carrier) in std::mem::take(&mut self.changed) {
             if let Some(slot) = self.slots.get_mut(&number) {
-                slot.payload = tag(&[&carrier.payload]);
+                slot.record(&carrier);
             }
             self.save(number)?;
             self.session
                 .overwrite(carrier_id(device, number), &carrier)?;
         }
-        clear_legacy(self.session)
+        Ok(())
     }
 
     pub(super) fn save(&self, number: usize) -> Result<(), StoreError> {
-        let name = format!("{}{number}", prefix(self.session.device()));
+        let device = self.session.device();
         match self.slots.get(&number) {
-            Some(slot) => self.session.writer.put_setting(&name, slot),
-            None => self.session.writer.remove_setting(&name),
+            Some(slot) => slot.save(self.session.writer, device),
+            None => self
+                .session
+                .writer
+                .remove_setting(&format!("{}{number}", prefix(device))),
         }
     }
 

@@ -57,9 +57,6 @@ pub(crate) fn run<T>(
         if !CatchUp::of(writer.private()).may_encrypt()? {
             return Err(PublishError::Behind.into());
         }
-        if !device_trust::has_begun(writer.private())? {
-            device_trust::begin(writer, own, identity.device.address())?;
-        }
         receive::all(writer, own, now)?;
         device_trust::review(writer, own, (now, None))?;
         if roster::is_complete(writer.private(), own)? {

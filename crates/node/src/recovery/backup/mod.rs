@@ -283,7 +283,7 @@ fn note_damage(home: &Home, media: bool) -> Result<(), StoreError> {
         None if media && !verify::kept_within(home, u64::MAX)?.damaged.is_empty() => {
             "file".to_owned()
         }
-        // The damage is gone, or release 0.4.0 has raised a false alarm.
+        // A whole backup shows that any reported damage is gone.
         None if media && home.store().read()?.setting::<bool>(DAMAGED)?.is_some() => {
             let cleared = home.store().write(|writer| writer.remove_setting(DAMAGED));
             return cleared.or(Ok(()));

@@ -66,8 +66,6 @@ pub(crate) fn begin(
             .map(|grant| grant.epoch);
         transitions::restored(writer, behind, readable, &others)?;
         ledger::after_restore(writer, own, now)?;
-        // Backups of earlier releases have it, and browsers may have been signed out since.
-        writer.remove_setting("web.key")?;
         copies::note_rollback(writer)?;
         held::hold(writer, own, MAX_MILLIS)?;
         writer.remove_setting(copies::FINGERPRINT)

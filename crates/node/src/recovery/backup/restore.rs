@@ -136,10 +136,10 @@ pub(super) fn restore_with(
     }
     republish::begin(&restored, Some(password), now, true)?;
     let saved = parse_rfc3339(&manifest.created).unwrap_or(now);
-    restored.store().write(|writer| {
-        writer.private().put_last_restore(saved, now)?;
-        suspend_tokens(writer)
-    })?;
+    restored
+        .store()
+        .write(|writer| writer.private().put_last_restore(saved, now))?;
+    restored.suspend_restored_access()?;
     drop(restored);
     sync_all(&location)?;
     move_in(&location, home, staging.path())?;
@@ -149,17 +149,6 @@ pub(super) fn restore_with(
         created: manifest.created,
         media: manifest.media,
     })
-}
-
-/// Backups of releases 0.1.0 and 0.2.0 have API tokens, which may have been revoked since.
-fn suspend_tokens(writer: &Writer<'_>) -> Result<(), StoreError> {
-    let Some(mut tokens) = writer.setting::<Vec<serde_json::Map<_, _>>>(TOKENS)? else {
-        return Ok(());
-    };
-    for token in &mut tokens {
-        token.insert("suspended".to_owned(), true.into());
-    }
-    writer.put_setting(TOKENS, &tokens)
 }
 
 /// Creates the staging directory. First deletes any that a killed attempt left for the same target,

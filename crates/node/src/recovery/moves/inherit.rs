@@ -2,7 +2,7 @@
 //! posts, follows and profile from a mirror.
 //!
 //! The statement goes into the profile, and the old account is followed in the same change. The notice
-//! of that follow reaches its mirrors, including those of releases without the succession protocol.
+//! of that follow reaches its mirrors.
 
 use std::collections::BTreeMap;
 
