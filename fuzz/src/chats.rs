@@ -2,8 +2,8 @@
 
 use ourspace_e2ee::{
     Key,
-    extension::ExtendedPacket,
     group::{Content, Entry, Held, MAX_MEMBERS, Roster, SignedOperation},
+    message::Packet,
     prekey,
 };
 use ourspace_protocol::account::Account;
@@ -31,7 +31,7 @@ pub fn decode(bytes: &[u8]) {
                     .all(|one| !roster.former.contains_key(one))
         );
     }
-    if let Ok(packet) = serde_json::from_slice::<ExtendedPacket>(bytes) {
+    if let Ok(packet) = serde_json::from_slice::<Packet>(bytes) {
         let mut held = Held::default();
         held.insert(ACCOUNT, u32::MAX);
         for have in packet

@@ -133,7 +133,7 @@ pub fn tox(bytes: &[u8]) {
     if let Some(frame) = ourspace_protocol::call::Frame::parse(bytes) {
         assert_eq!(frame.to_bytes(), bytes);
     }
-    if let Ok(packet) = serde_json::from_slice::<chat::Packet>(bytes) {
+    if let Ok(packet) = serde_json::from_slice::<ourspace_e2ee::message::Packet>(bytes) {
         let again = serde_json::to_vec(&packet).unwrap_or_default();
         assert_eq!(serde_json::from_slice(&again).ok(), Some(packet));
     }

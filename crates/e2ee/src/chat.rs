@@ -83,35 +83,6 @@ impl Batch {
     }
 }
 
-/// A batch over Tox. The recipient checks that the account has published the sender's Tox ID.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Packet {
-    /// The sending device's account.
-    pub account: Account,
-    /// Messages and acknowledgements.
-    #[serde(default)]
-    pub chat: Batch,
-    /// The messages whose files the recipient should offer.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub want: Vec<MessageId>,
-    /// Whether another device has answered or declined the call that rings at the recipient.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub handled: bool,
-}
-
-impl Packet {
-    /// A packet that only names its sender.
-    #[must_use]
-    pub fn new(account: Account) -> Self {
-        Self {
-            account,
-            chat: Batch::default(),
-            want: Vec::new(),
-            handled: false,
-        }
-    }
-}
-
 /// The outbox payload with these envelopes. It needs no padding, because each envelope has its own.
 #[must_use]
 pub fn pack(envelopes: &[Vec<u8>]) -> Vec<u8> {

@@ -29,8 +29,6 @@ pub mod device;
 mod encoding;
 pub mod envelope;
 mod error;
-#[doc(hidden)]
-pub mod extension;
 pub mod file;
 #[doc(hidden)]
 pub mod group;
@@ -45,6 +43,7 @@ mod placement;
 pub mod post;
 #[doc(hidden)]
 pub mod prekey;
+pub mod request;
 pub mod share;
 pub mod vault;
 #[doc(hidden)]

@@ -7,8 +7,8 @@ use ourspace_e2ee::{
     chat::MessageId,
     details::{Details, Event},
     device,
-    extension::Extension,
     group::{Body, Content, Context, Entry, GroupId, Operation, Roster},
+    message::More,
     prekey,
 };
 use ourspace_protocol::{
@@ -128,7 +128,7 @@ fn extensions(all: &mut Vec<Value>) {
 fn extension(name: &str, verdict: &str, more: &Value) -> Value {
     let parsed = serde_json::from_value(more.clone())
         .ok()
-        .filter(Extension::is_valid);
+        .filter(More::is_valid);
     vector(
         name,
         verdict,

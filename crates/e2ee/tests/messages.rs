@@ -3,15 +3,14 @@
 use ourspace_e2ee::{
     Invalid, Key, Type,
     call::{self, Sdp},
-    chat::{self, DirectMessage, Packet},
+    chat::{self, DirectMessage},
     contact::{Hasher, Topic},
     details::{Details, Event, Waveform},
     envelope,
-    extension::ExtendedPacket,
     group::{Body, Operation, Payload},
     invitation::Ticket,
     link_keys::ShortSecret,
-    message::{AudienceId, Group, Membership, Message, Preference, Status},
+    message::{AudienceId, Group, Membership, Message, Packet, Preference, Status},
     prekey, share,
 };
 
@@ -113,11 +112,8 @@ fn a_prekey_reveals_its_devices_signing_key() {
 }
 
 #[test]
-fn an_empty_extension_is_left_out_of_a_packet() {
-    let mut packet = ExtendedPacket {
-        packet: Packet::new(ACCOUNT),
-        more: Default::default(),
-    };
+fn an_empty_more_key_is_left_out_of_a_packet() {
+    let mut packet = Packet::new(ACCOUNT);
     assert!(serde_json::to_value(&packet).unwrap().get("more").is_none());
     packet.more.prekey = vec![1];
     assert_eq!(

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use ourspace_e2ee::{
     Invalid, Key,
-    chat::{self, Batch, DirectMessage, MessageId, Packet},
+    chat::{self, Batch, DirectMessage, MessageId},
     device::{ToxDevice, public_key},
     envelope,
-    message::Message,
+    message::{Message, Packet},
     share::{self, Share},
     vault,
 };

@@ -281,7 +281,14 @@ fn edit_preserves_unspecified_fields() {
         text: Some("two #come".to_owned()),
         ..Edit::default()
     };
-    edit(&setup.home, NOW - 1_000, id, new_text.clone()).unwrap();
+    edit(
+        &setup.home,
+        NOW - 1_000,
+        id,
+        new_text.clone(),
+        &Default::default(),
+    )
+    .unwrap();
     let view = shown(&setup, id);
     assert_eq!(view.content.title.as_deref(), Some("Title"));
     assert_eq!(view.content.content_text, "two #come");
@@ -291,14 +298,14 @@ fn edit_preserves_unspecified_fields() {
         view.content.edited,
         Some("2025-11-24T16:00:00.001Z".to_owned())
     );
-    let again = edit(&setup.home, NOW + 9, id, new_text).unwrap();
+    let again = edit(&setup.home, NOW + 9, id, new_text, &Default::default()).unwrap();
     assert!(!again.published.changed);
     let clear = Edit {
         title: Some(String::new()),
         tags: Some(Vec::new()),
         ..Edit::default()
     };
-    edit(&setup.home, NOW + 10, id, clear).unwrap();
+    edit(&setup.home, NOW + 10, id, clear, &Default::default()).unwrap();
     let view = shown(&setup, id);
     assert_eq!(
         (view.content.title, view.content.tags),
@@ -308,12 +315,30 @@ fn edit_preserves_unspecified_fields() {
         text: Some(String::new()),
         ..Edit::default()
     };
-    assert!(refused(&setup, |p| edit(&p.home, NOW + 11, id, empty)).contains("the post is empty"));
+    assert!(
+        refused(&setup, |p| edit(
+            &p.home,
+            NOW + 11,
+            id,
+            empty,
+            &Default::default()
+        ))
+        .contains("the post is empty")
+    );
     let alt = Edit {
         alts: vec![(1, "x".to_owned())],
         ..Edit::default()
     };
-    assert!(refused(&setup, |p| edit(&p.home, NOW + 11, id, alt)).contains("no attachment"));
+    assert!(
+        refused(&setup, |p| edit(
+            &p.home,
+            NOW + 11,
+            id,
+            alt,
+            &Default::default()
+        ))
+        .contains("no attachment")
+    );
 }
 
 #[test]
@@ -327,7 +352,9 @@ fn deleted_posts_stay_deleted() {
     assert!(error.contains("was not found in your feed"), "{error}");
     delete(&setup.home, NOW + 1, &[one, two, one]).unwrap();
     assert_eq!(read::timeline(&setup.home, None, None, 9).unwrap(), []);
-    let error = refused(&setup, |p| edit(&p.home, NOW + 2, one, Edit::default()));
+    let error = refused(&setup, |p| {
+        edit(&p.home, NOW + 2, one, Edit::default(), &Default::default())
+    });
     assert!(error.contains("was deleted on 2025-11-24"), "{error}");
     assert!(matches!(
         item_ref::own_item(&setup.home, &one.to_string()),

@@ -346,7 +346,7 @@ fn second_device_joins_and_publishes() {
 fn learn_of_it(first: &Setup, stolen: &Home) {
     tell(&first.home, stolen);
     let error = post(stolen, NOW + DAY + 5, text("once more")).unwrap_err();
-    assert!(matches!(error, PublishError::Refused(_)), "{error}");
+    assert!(matches!(error, PublishError::InvalidRecord(_)), "{error}");
     assert!(account::warnings(stolen, NOW + DAY).unwrap()[0].contains("revoked"));
 }
 

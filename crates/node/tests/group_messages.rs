@@ -22,7 +22,7 @@ fn a_wrong_clock_decides_nothing(days: i64) {
     bea.say(id, "first");
     settle(&[&ada, &laptop, &bea, &cy]);
     cy.with_clock(days * DAY.cast_signed())
-        .send_message(id.into(), "wrong")
+        .send_text(id.into(), "wrong", None, None)
         .unwrap();
     settle(&[&ada, &laptop, &cy]);
     ada.mark_messages_read(id).unwrap();
@@ -176,7 +176,9 @@ fn the_longest_edit_fits_beside_an_audience_of_50() {
     );
     ada.set_timer(id, 28 * DAY);
     let first = ada.say(id, "first");
-    let reply = ada.send_reply(id.into(), "second", Some(first)).unwrap();
+    let reply = ada
+        .send_text(id.into(), "second", Some(first), None)
+        .unwrap();
     let longest = "\"".repeat(MAX_TEXT);
     ada.change_message(
         id,

@@ -143,7 +143,7 @@ fn reimport_adds_previously_missing_attachments() {
 }
 
 #[test]
-fn reimport_without_files_keeps_existing_attachments() {
+fn reimportout_files_keeps_existing_attachments() {
     let setup = Setup::new();
     let (_folder, [bare, full]) = archives();
     let first = run(&setup, NOW, &full, false);

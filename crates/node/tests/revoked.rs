@@ -335,7 +335,10 @@ fn revoked_device_keeps_its_local_posts() {
     let before = shown(&lost);
     let refused = merge_from(&phone, &lost, NOW + 11);
     assert!(
-        matches!(refused, Err(MirrorError::Publish(PublishError::Refused(_)))),
+        matches!(
+            refused,
+            Err(MirrorError::Publish(PublishError::InvalidRecord(_)))
+        ),
         "{refused:?}"
     );
     assert_eq!(shown(&lost), before);

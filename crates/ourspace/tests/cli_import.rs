@@ -62,7 +62,7 @@ fn import_is_idempotent() {
 }
 
 #[test]
-fn import_without_account_suggests_init() {
+fn importout_account_suggests_init() {
     let shell = Shell::empty();
     fs::write(shell.folder().join("feed.xml"), FEED).unwrap();
     let refused = shell.run(&["import", "feed.xml"]);

@@ -1,6 +1,11 @@
-//! Tox public keys and Tox IDs, and the two kinds of peer that a conversation can have.
+//! Tox public keys and Tox IDs, and the kinds of peer that a conversation can have.
 
-use std::{fmt, str::FromStr};
+use std::{
+    cmp::Ordering,
+    fmt,
+    hash::{Hash, Hasher},
+    str::FromStr,
+};
 
 use data_encoding::{HEXUPPER, HEXUPPER_PERMISSIVE};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
@@ -27,12 +32,44 @@ pub struct ToxKey(pub [u8; 32]);
 pub struct ToxId([u8; 38]);
 
 /// The other side of a conversation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+///
+/// A group's ID is written and stored like a Tox key, so parsing gives [`Self::Tox`] for both, and the store
+/// tells them apart. Peers are therefore compared by their bytes alone.
+#[derive(Clone, Copy, Debug)]
 pub enum Peer {
     /// An OurSpace account, with all its devices.
     Account(Account),
+    /// A group or a community.
+    Group([u8; 32]),
     /// Another Tox client.
     Tox(ToxKey),
+}
+
+impl Ord for Peer {
+    fn cmp(&self, other: &Self) -> Ordering {
+        let [own, other] = [self, other].map(Self::as_bytes);
+        (own.len(), own).cmp(&(other.len(), other))
+    }
+}
+
+impl PartialOrd for Peer {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Peer {
+    fn eq(&self, other: &Self) -> bool {
+        self.as_bytes() == other.as_bytes()
+    }
+}
+
+impl Eq for Peer {}
+
+impl Hash for Peer {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.as_bytes().hash(state);
+    }
 }
 
 impl ToxId {
@@ -58,12 +95,12 @@ impl ToxId {
 }
 
 impl Peer {
-    /// The 20 bytes of an account, or the 32 of a key.
+    /// The 20 bytes of an account, or the 32 of a group or a key.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         match self {
             Self::Account(account) => &account.0,
-            Self::Tox(key) => &key.0,
+            Self::Group(bytes) | Self::Tox(ToxKey(bytes)) => bytes,
         }
     }
 
@@ -81,7 +118,7 @@ impl Peer {
     pub fn account(self) -> Option<Account> {
         match self {
             Self::Account(account) => Some(account),
-            Self::Tox(_) => None,
+            Self::Group(_) | Self::Tox(_) => None,
         }
     }
 }
@@ -142,7 +179,7 @@ impl fmt::Display for Peer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Account(account) => account.fmt(f),
-            Self::Tox(key) => key.fmt(f),
+            Self::Group(bytes) | Self::Tox(ToxKey(bytes)) => ToxKey(*bytes).fmt(f),
         }
     }
 }

@@ -52,7 +52,7 @@ pub use private::{
     Private,
     address_book::{BookEntry, OwnIdentifier},
     contact_topics::{ContactClaim, ContactProgress, ContactTopic, Withdrawal},
-    contacts::{Contact, ContactState},
+    contacts::{Contact, ContactState, GROUP_SETTINGS},
     files::PrivateFile,
     items::{PrivateItem, Relay},
     keys::{Recipient, SendingKey},

@@ -51,9 +51,9 @@ impl GroupId {
         ))
     }
 
-    /// The key of its conversation. It has the form of a Tox key, which cannot be paid or followed.
+    /// The key of its conversation.
     pub fn peer(self) -> Peer {
-        Peer::Tox(ToxKey(self.0))
+        Peer::Group(self.0)
     }
 }
 

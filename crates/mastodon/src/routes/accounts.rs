@@ -149,7 +149,7 @@ fn update(call: &Call) -> Result {
         ..ProfileEdit::default()
     };
     call.node
-        .edit_profile_as(edit, Some(attacher.finish()), syntax)?;
+        .edit_profile(ProfileEdit { syntax, ..edit }, Some(attacher.finish()))?;
     credentials(call)
 }
 

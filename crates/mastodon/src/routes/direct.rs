@@ -147,7 +147,7 @@ fn deliver(call: &Call, with: Account) -> Result<String> {
             Some((recipient, id)) if *recipient == with => id.clone(),
             _ => {
                 upload
-                    .read(|file| call.node.send_file(to, &name, file, false))??
+                    .read(|file| call.node.send_file(to, &name, file, Default::default()))??
                     .id
             }
         };
@@ -155,7 +155,7 @@ fn deliver(call: &Call, with: Account) -> Result<String> {
         ids.push(id);
     }
     if ids.is_empty() || !text.is_empty() {
-        ids.push(call.node.send_message(to, &text)?.id);
+        ids.push(call.node.send_text(to, &text, None, None)?.id);
     }
     lock(&call.uploads).remove(&uploads);
     if ids.len() > 1 {

@@ -193,8 +193,13 @@ fn edit(call: &Call) -> Result {
     match status {
         Status::Post(_, item) => {
             let (_, syntax) = editable(polls::question(&item));
-            call.node
-                .edit_as(item.id, changes(call, &item), None, syntax)?;
+            call.node.edit(
+                item.id,
+                Edit {
+                    syntax,
+                    ..changes(call, &item)
+                },
+            )?;
         }
         Status::Message(_, message) => {
             direct::change(call, &message, MessageChange::Edit(direct::text(call)))?

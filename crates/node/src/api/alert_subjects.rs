@@ -14,11 +14,11 @@ impl Snapshot<'_> {
     /// The tag by which push messages name a person or a group. A plain Tox contact has none.
     #[doc(hidden)]
     pub fn alert_tag(&self, peer: Peer) -> Result<Option<String>, ReadError> {
-        Ok(match peer {
+        let private = self.reader.private()?;
+        Ok(match private.resolve(peer)? {
             Peer::Account(account) => Some(tag(&account.0)),
-            Peer::Tox(id) => {
-                hints::group_key(self.reader.private()?, GroupId(id.0))?.map(|key| tag(&key.0))
-            }
+            Peer::Group(id) => hints::group_key(private, GroupId(id))?.map(|key| tag(&key.0)),
+            Peer::Tox(_) => None,
         })
     }
 }

@@ -62,7 +62,10 @@ impl Snapshot<'_> {
         since: Millis,
     ) -> Result<Vec<ConversationEvent>, ReadError> {
         let private = self.reader.private()?;
-        let group = conversation::group_id(private, peer)?;
+        let group = match private.resolve(peer)? {
+            Peer::Group(id) => Some(ourspace_e2ee::group::GroupId(id)),
+            _ => None,
+        };
         let mut all = match group {
             Some(group) => group_events(&private.operations(group)?),
             None => Vec::new(),

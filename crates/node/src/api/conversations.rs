@@ -65,17 +65,8 @@ fn find(private: Private<'_>, peer: Peer, id: MessageId) -> Result<StoredMessage
 
 /// Methods fail with a [`ChatError`], and change nothing then.
 impl Node {
-    /// Like [`send_message`](Self::send_message), optionally as the answer to another message.
-    pub fn send_reply(
-        &self,
-        to: Addressee,
-        text: &str,
-        reply_to: Option<MessageId>,
-    ) -> Result<MessageView, ChatError> {
-        self.send_text(to, text, reply_to, None)
-    }
-
-    /// The same, optionally as the caption of the album that was just sent.
+    /// Stores a message, which the daemon delivers. This adds or accepts the contact if necessary. It may answer another
+    /// message, or be the caption of the album that was just sent.
     #[doc(hidden)]
     pub fn send_text(
         &self,
@@ -97,8 +88,8 @@ impl Node {
         )
     }
 
-    /// Like [`send_file`](Self::send_file), with more options.
-    pub fn send_file_with(
+    /// Like [`send_text`](Self::send_text), with a file. A photo or a video loses its metadata by default.
+    pub fn send_file(
         &self,
         to: Addressee,
         name: &str,
@@ -267,8 +258,8 @@ impl Node {
         to: Addressee,
         job: impl FnOnce(&Writer<'_>) -> Result<T, ChatError>,
     ) -> Result<T, ChatError> {
-        let group = conversation::group_id(self.home().store().read()?.private()?, to.peer)?;
-        if group.is_some() {
+        let peer = self.home().store().read()?.private()?.resolve(to.peer)?;
+        if let Peer::Group(_) = peer {
             self.change_messages(|writer| of_messages(writer, || job(writer)))
         } else {
             self.with_contact(to, job)

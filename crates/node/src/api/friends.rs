@@ -1,6 +1,6 @@
 //! Friends and audiences.
 
-use ourspace_e2ee::extension::Request;
+use ourspace_e2ee::request::Request;
 use ourspace_protocol::account::Account;
 use ourspace_store::EventAnswer;
 

@@ -97,14 +97,9 @@ impl Hosts<'_> {
             .try_for_each(|host| self.set_backup(Some(&host.peer), false))
     }
 
-    /// Pairs with a mirror.
-    pub async fn add(self, code: &str, choices: NewHost<'_>) -> Result<()> {
-        self.add_or_move(code, choices, false).await
-    }
-
-    /// The same. With `all_devices`, the account's other devices also leave the mirrors that it replaces, which
+    /// Pairs with a mirror. With `all_devices`, the account's other devices also leave the mirrors that it replaces, which
     /// deletes their backups there.
-    pub async fn add_or_move(
+    pub async fn add(
         self,
         code: &str,
         NewHost {
@@ -311,7 +306,7 @@ impl Hosts<'_> {
             handle: None,
             replace,
         };
-        self.add(code, choices).await
+        self.add(code, choices, false).await
     }
 
     /// The mirror of a guest code, if this device has lost all of its own. The browser app cannot do without one,

@@ -25,7 +25,7 @@ const MAX_REPORTED: usize = 20;
 const MAX_FAILED_DOWNLOADS: u32 = 10;
 const DOWNLOAD_BYTES: u64 = 500_000_000;
 
-/// The result of [`Node::import`].
+/// What an import has added.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Imported {
     /// The counts and warnings.
@@ -37,7 +37,7 @@ pub struct Imported {
     pub subscriptions: bool,
 }
 
-/// The result of [`Node::import_with`].
+/// The result of [`Node::import`].
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ReviewedImport {
@@ -51,32 +51,12 @@ pub struct ReviewedImport {
 
 impl Node {
     /// Imports the posts of a source, or follows the feeds of an OPML file. Those follows are quiet,
-    /// because a reader's subscriptions are private and their URLs may contain secrets.
+    /// because a reader's subscriptions are private and their URLs may contain secrets. Another service's
+    /// archive is only previewed until the user confirms it.
     ///
     /// # Errors
     /// [`ImportError`]; nothing is changed then.
     pub fn import(
-        &self,
-        source: Source<'_>,
-        options: Options,
-        progress: &mut dyn FnMut(Progress),
-    ) -> Result<Imported, ImportError> {
-        let choices = Choices {
-            confirmed: true,
-            no_download: true,
-            ..Choices::default()
-        };
-        Ok(self
-            .import_with(source, options, &choices, progress)?
-            .imported)
-    }
-
-    /// Like [`import`](Self::import), but another service's archive is only previewed until the
-    /// user confirms it.
-    ///
-    /// # Errors
-    /// [`ImportError`]; nothing is changed then.
-    pub fn import_with(
         &self,
         source: Source<'_>,
         options: Options,

@@ -1,9 +1,6 @@
 //! Direct messages and contacts.
 
-use std::{
-    cmp::Reverse,
-    io::{Read, Seek},
-};
+use std::cmp::Reverse;
 
 use ourspace_platform::task::block_on;
 use ourspace_protocol::{
@@ -134,7 +131,9 @@ impl Node {
             }
         };
         let reader = self.home().store().read()?;
-        let is_person = match addressee.peer {
+        let peer = reader.private()?.resolve(addressee.peer)?;
+        let is_person = match peer {
+            Peer::Group(_) => true,
             Peer::Account(account) => {
                 account != self.account() && !reader.is_placeholder(account)?
             }
@@ -145,35 +144,8 @@ impl Node {
                 .any(|one| one.id.key() == key),
         };
         is_person
-            .then_some(addressee)
+            .then_some(Addressee { peer, ..addressee })
             .ok_or(MessageError::NotAPerson)
-    }
-
-    /// Stores a message, which the daemon delivers. This adds or accepts the contact if necessary.
-    pub fn send_message(&self, to: Addressee, text: &str) -> Result<MessageView, MessageError> {
-        self.send_reply(to, text, None)
-            .map_err(ChatError::into_message)
-    }
-
-    /// Like [`send_message`](Self::send_message), with a file. A photo or a video loses its metadata,
-    /// unless the `original` is to be sent.
-    pub fn send_file(
-        &self,
-        to: Addressee,
-        name: &str,
-        input: impl Read + Seek,
-        original: bool,
-    ) -> Result<MessageView, MessageError> {
-        self.send_file_with(
-            to,
-            name,
-            input,
-            FileOptions {
-                original,
-                ..FileOptions::default()
-            },
-        )
-        .map_err(ChatError::into_message)
     }
 
     /// Starts or cancels the download of a message's file, unless it is complete.
@@ -188,10 +160,9 @@ impl Node {
             let find = || private.message(peer, id)?.ok_or(MessageError::NotFound);
             let message = find()?;
             if !files::is_stored(private, message.body.file().ok_or(MessageError::NotFound)?)? {
-                let state = match peer {
+                let state = match message.peer {
                     _ if is_wanted => FileState::Wanted,
-                    Peer::Account(_) => FileState::Offered,
-                    _ if conversation::group_id(private, peer)?.is_some() => FileState::Offered,
+                    Peer::Account(_) | Peer::Group(_) => FileState::Offered,
                     // Another Tox client cannot be asked for a file.
                     Peer::Tox(_) => FileState::Failed,
                 };

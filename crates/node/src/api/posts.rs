@@ -108,41 +108,10 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-        self.edit_with(id, edit, None)
-    }
-
-    /// The same, optionally with a new limit on replies.
-    #[doc(hidden)]
-    pub fn edit_with(
-        &self,
-        id: ItemId,
-        edit: Edit,
-        replies: Option<ReplyPolicy>,
-    ) -> Result<Posted, PublishError> {
-        self.edit_as(id, edit, replies, Syntax::Typed)
-    }
-
-    /// The same for a text in another syntax.
-    #[doc(hidden)]
-    pub fn edit_as(
-        &self,
-        id: ItemId,
-        edit: Edit,
-        replies: Option<ReplyPolicy>,
-        syntax: Syntax,
-    ) -> Result<Posted, PublishError> {
         if let Some(warning) = self.catch_up_for_edit(id)? {
             tracing::warn!("{warning}");
         }
-        self.apply_edit(
-            id,
-            edit,
-            EditOptions {
-                replies,
-                syntax,
-                ..EditOptions::default()
-            },
-        )
+        self.publish_edit(id, edit)
     }
 
     /// Whether an edit of one of the user's items is encrypted for the friend list as this device knows it.
@@ -160,22 +129,10 @@ impl Node {
         Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
     }
 
-    /// Like [`edit_with`](Self::edit_with), for a caller that has just caught up, or whose user sends it anyway.
+    /// Like [`edit`](Self::edit), for a caller that has just caught up, or whose user sends it anyway.
     #[doc(hidden)]
-    pub fn publish_edit(
-        &self,
-        id: ItemId,
-        edit: Edit,
-        replies: Option<ReplyPolicy>,
-    ) -> Result<Posted, PublishError> {
-        self.apply_edit(
-            id,
-            edit,
-            EditOptions {
-                replies,
-                ..EditOptions::default()
-            },
-        )
+    pub fn publish_edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
+        self.apply_edit(id, edit, EditOptions::default())
     }
 
     pub(super) fn apply_edit(
@@ -217,13 +174,7 @@ impl Node {
                 self.mentioned_by_name(&old.map(|old| old.text).unwrap_or_default());
             options.new_mentions = self.mentioned_by_name(text);
         }
-        self.published(compose::edit_with(
-            self.home(),
-            self.now(),
-            id,
-            edit,
-            &options,
-        ))
+        self.published(compose::edit(self.home(), self.now(), id, edit, &options))
     }
 
     /// Deletes posts or reactions.
@@ -267,24 +218,7 @@ impl Node {
         edit: ProfileEdit,
         media: Option<Stage<'_>>,
     ) -> Result<Published, PublishError> {
-        self.edit_profile_as(edit, media, Syntax::Typed)
-    }
-
-    /// The same for a bio in another syntax.
-    #[doc(hidden)]
-    pub fn edit_profile_as(
-        &self,
-        edit: ProfileEdit,
-        media: Option<Stage<'_>>,
-        syntax: Syntax,
-    ) -> Result<Published, PublishError> {
-        self.published(compose::edit_profile_as(
-            self.home(),
-            self.now(),
-            edit,
-            media,
-            syntax,
-        ))
+        self.published(compose::edit_profile(self.home(), self.now(), edit, media))
     }
 
     /// Likes or reposts a post. Doing it twice publishes once.

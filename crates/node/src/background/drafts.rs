@@ -151,10 +151,9 @@ impl Node {
                 Err(error) => error,
             };
             let may_pass = match &error {
-                ArticleError::Publish(error) => !matches!(
-                    error,
-                    PublishError::AccountOptions(_) | PublishError::Item(_)
-                ),
+                ArticleError::Publish(error) => {
+                    !matches!(error, PublishError::Refused(_) | PublishError::Item(_))
+                }
                 error => matches!(
                     error,
                     ArticleError::Read(_) | ArticleError::Attach(AttachError::Store(_))

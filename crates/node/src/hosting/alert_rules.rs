@@ -149,8 +149,8 @@ impl Outline {
                     left -= keys.len();
                     rules.senders.insert(account, keys.collect());
                 }
-                Peer::Account(_) => {}
-                Peer::Tox(_) => rules.groups.extend(keys),
+                Peer::Account(_) | Peer::Tox(_) => {}
+                Peer::Group(_) => rules.groups.extend(keys),
             }
         }
         rules.groups.truncate(MAX_GROUPS);

@@ -5,7 +5,7 @@ mod webrtc;
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use ourspace_e2ee::chat::{MessageId, Packet};
+use ourspace_e2ee::{chat::MessageId, message::Packet};
 use ourspace_protocol::{
     call::{Quality, Tracks},
     seams::{CallCommand, CallEvent, ToxCommand},

@@ -27,7 +27,7 @@ pub(super) fn author(
 ) -> Result<Peer, StoreError> {
     Ok(match message.peer {
         _ if message.outgoing => Peer::Account(own),
-        Peer::Tox(_) if let Some(stored) = private.details(message.number)? => {
+        Peer::Group(_) if let Some(stored) = private.details(message.number)? => {
             Peer::Account(stored.author)
         }
         peer => peer,

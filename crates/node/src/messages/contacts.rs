@@ -103,7 +103,7 @@ pub(crate) fn add(
     now: Millis,
 ) -> Result<(), MessageError> {
     let private = writer.private();
-    match peer {
+    match private.resolve(peer)? {
         Peer::Account(account) if writer.denies_account(account)? => {
             return Err(MessageError::Blocked(account));
         }
@@ -111,7 +111,7 @@ pub(crate) fn add(
             return Err(MessageError::Target(moved.refusal("nothing was sent")));
         }
         Peer::Account(account) => internal_follows::add(writer, account, now)?,
-        Peer::Tox(_) if conversation::group_id(private, peer)?.is_some() => {
+        Peer::Group(_) => {
             return Err(MessageError::NotAPerson);
         }
         Peer::Tox(_) if id.is_none() && private.contact(peer)?.is_none() => {
@@ -147,7 +147,7 @@ pub(super) fn is_unanswered(private: Private<'_>, contact: &Contact) -> Result<b
 
 /// Disconnects a contact or declines its request. The conversation stays.
 pub(crate) fn remove(private: Private<'_>, peer: Peer) -> Result<(), MessageError> {
-    if conversation::group_id(private, peer)?.is_some() {
+    if let Peer::Group(_) = private.resolve(peer)? {
         return Err(MessageError::NotFound);
     }
     let old = private.contact(peer)?.ok_or(MessageError::NotFound)?;

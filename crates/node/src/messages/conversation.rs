@@ -2,8 +2,8 @@
 
 use ourspace_e2ee::{
     chat::MessageId,
-    extension::{MAX_READ, Shared},
     group::GroupId,
+    message::{MAX_READ, Shared},
 };
 use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis, tox::Peer};
 use ourspace_store::{Private, StoreError, StoredMessage, Writer};
@@ -11,8 +11,6 @@ use serde::{Deserialize, Serialize, de::IgnoredAny};
 
 const STATE: &str = "chat.conversation/";
 const DRAFT: &str = "chat.draft/";
-/// The prefix of the settings with each group's state.
-pub(super) const GROUP: &str = "chat.group/";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Conversation {
@@ -186,14 +184,4 @@ pub(crate) fn put_draft(writer: &Writer<'_>, peer: Peer, text: &str) -> Result<(
         "" => writer.remove_setting(&format!("{DRAFT}{peer}")),
         _ => writer.put_setting(&format!("{DRAFT}{peer}"), &text),
     }
-}
-
-/// The group that a conversation is with, if it is one.
-pub(crate) fn group_id(private: Private<'_>, peer: Peer) -> Result<Option<GroupId>, StoreError> {
-    let Peer::Tox(key) = peer else {
-        return Ok(None);
-    };
-    Ok(private
-        .setting::<IgnoredAny>(&format!("{GROUP}{peer}"))?
-        .map(|_| GroupId(key.0)))
 }

@@ -9,7 +9,10 @@ use std::{
     thread::JoinHandle,
 };
 
-use ourspace_e2ee::chat::{MAX_FILE, MAX_WANTED, MessageId, Packet};
+use ourspace_e2ee::{
+    chat::{MAX_FILE, MAX_WANTED, MessageId},
+    message::Packet,
+};
 use ourspace_platform::fs::{FileExt as _, private_file};
 use ourspace_platform::task::spawn_thread;
 use ourspace_protocol::{

@@ -158,13 +158,3 @@ impl<E: Into<MessageError>> From<E> for ChatError {
         Self::Message(error.into())
     }
 }
-
-impl ChatError {
-    /// For the methods that return only a [`MessageError`].
-    pub(crate) fn into_message(self) -> MessageError {
-        match self {
-            Self::Message(error) => error,
-            other => MessageError::Target(other.to_string()),
-        }
-    }
-}

@@ -35,7 +35,8 @@ pub(crate) fn keys(
             });
             Ok(keys.collect())
         }
-        Peer::Tox(group) => Ok(Vec::from_iter(group_key(private, GroupId(group.0))?)),
+        Peer::Group(id) => Ok(Vec::from_iter(group_key(private, GroupId(id))?)),
+        Peer::Tox(_) => Ok(Vec::new()),
     }
 }
 

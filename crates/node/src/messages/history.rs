@@ -3,7 +3,7 @@
 use ourspace_e2ee::{
     chat::{Batch, DirectMessage, MAX_TEXT, MessageId, SharedFile},
     details::{Details, Event},
-    extension::Extension,
+    message::More,
 };
 use ourspace_protocol::{
     account::Account,
@@ -214,7 +214,7 @@ pub(super) fn pack(
     own: Account,
     message: &StoredMessage,
     batch: &mut Batch,
-    more: &mut Extension,
+    more: &mut More,
 ) -> Result<(), StoreError> {
     if let MessageBody::Call(_) = message.body {
         let text = MISSED_CALL.to_owned();
@@ -329,7 +329,7 @@ pub(super) fn receive(
     now: Millis,
     sender: Device,
     batch: &Batch,
-    more: &Extension,
+    more: &More,
     via_tox: bool,
 ) -> Result<Vec<MessageId>, MessageError> {
     let private = writer.private();

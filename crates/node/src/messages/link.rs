@@ -9,9 +9,9 @@ use std::{
 
 use data_encoding::BASE64_NOPAD;
 use ourspace_e2ee::{
-    chat::{Batch, Packet},
+    chat::Batch,
     device::ToxDevice,
-    extension::{ExtendedPacket, Extension},
+    message::{More, Packet},
 };
 use ourspace_protocol::{
     account::Account,
@@ -88,21 +88,19 @@ impl Link {
         }
     }
 
-    pub(super) fn send_packet(&self, key: ToxKey, packet: &impl serde::Serialize) {
+    pub(super) fn send_packet(&self, key: ToxKey, packet: &Packet) {
         if let Ok(json) = serde_json::to_string(packet) {
             self.send(ToxCommand::Packet(key, json));
         }
     }
 
-    pub(super) fn send_batch(&self, key: ToxKey, own: Account, chat: Batch, more: Extension) {
+    pub(super) fn send_batch(&self, key: ToxKey, own: Account, chat: Batch, more: More) {
         self.send_packet(
             key,
-            &ExtendedPacket {
-                packet: Packet {
-                    chat,
-                    ..Packet::new(own)
-                },
+            &Packet {
+                chat,
                 more,
+                ..Packet::new(own)
             },
         );
     }
@@ -161,6 +159,7 @@ impl Link {
                     None,
                     contact.tox_id.map(|id| (id, "Hello from OurSpace")),
                 ),
+                Peer::Group(_) => {}
                 Peer::Account(account) if reader.denies_account(account)? => {}
                 Peer::Account(account) => {
                     for one in private.tox_devices_of(account)? {

@@ -4,8 +4,8 @@
 use ourspace_e2ee::{
     chat::{DirectMessage, MessageId},
     details::Event,
-    extension::Request,
     group::{GroupId, MAX_NAME},
+    request::Request,
 };
 use ourspace_protocol::{account::Account, feed::clean, limits, time::Millis, tox::Peer};
 use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};

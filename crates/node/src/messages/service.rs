@@ -358,7 +358,10 @@ impl Service<'_> {
         }
         let maintained = match self.is_paused {
             true => Ok(false),
-            false => groups::upkeep::maintain(home, own, now).map_err(ChatError::into_message),
+            false => groups::upkeep::maintain(home, own, now).map_err(|error| match error {
+                ChatError::Message(error) => error,
+                other => MessageError::Target(other.to_string()),
+            }),
         };
         let receipt = groups::upkeep::deadline(home.store().read()?.private()?, own, now)?;
         self.due.next_timer = self.due.next_timer.into_iter().chain(receipt).min();

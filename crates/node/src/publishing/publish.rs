@@ -96,16 +96,16 @@ pub enum PublishError {
     Signer(#[from] SignerError),
     /// The new record failed verification.
     #[error("the new record is not valid ({0}); nothing was published")]
-    Refused(#[from] Refusal),
+    InvalidRecord(#[from] Refusal),
     /// The user's request cannot be fulfilled.
     #[error("{0}")]
-    AccountOptions(String),
+    Refused(String),
 }
 
 impl PublishError {
-    /// Refuses the user's request with a message for them. The variant's name is released, and so stays.
+    /// Refuses the user's request with a message for them.
     pub(crate) fn refused(why: impl Into<String>) -> Self {
-        Self::AccountOptions(why.into())
+        Self::Refused(why.into())
     }
 }
 

@@ -51,7 +51,7 @@ impl User {
     }
 
     pub(crate) fn say(&self, to: Peer, text: &str) -> MessageId {
-        parse_id(&self.send_message(to.into(), text).unwrap().id).unwrap()
+        parse_id(&self.send_text(to.into(), text, None, None).unwrap().id).unwrap()
     }
 
     pub(crate) fn messages(&self, with: Peer) -> Vec<MessageView> {

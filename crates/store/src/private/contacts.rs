@@ -81,17 +81,12 @@ impl Contact {
     }
 }
 
-pub(super) fn peer_at(row: &Row<'_>, column: usize) -> Result<Peer, StoreError> {
-    let bytes = row.get_ref(column)?.as_blob().unwrap_or_default();
-    Peer::from_bytes(bytes).ok_or_else(|| StoreError::damaged("contact"))
-}
-
-fn contact_of(row: &Row<'_>) -> Result<Contact, StoreError> {
+fn contact_of(private: &Private<'_>, row: &Row<'_>) -> Result<Contact, StoreError> {
     use ContactState::{Added, Inactive, Incoming, Mutual, Removed};
     let state: i64 = row.get(1)?;
     let mut states = [Incoming, Mutual, Added, Removed].into_iter();
     Ok(Contact {
-        peer: peer_at(row, 0)?,
+        peer: private.peer_at(row, 0)?,
         state: states.find(|one| *one as i64 == state).unwrap_or(Inactive),
         name: row.get(2)?,
         note: row.get(3)?,
@@ -114,10 +109,29 @@ fn device_of(row: &Row<'_>) -> Result<ToxDevice, StoreError> {
     })
 }
 
+/// The prefix of the settings with the state of each group.
+pub const GROUP_SETTINGS: &str = "chat.group/";
+
 impl Private<'_> {
+    /// Turns a parsed or stored peer into [`Peer::Group`] if it is a group's ID.
+    pub fn resolve(&self, peer: Peer) -> Result<Peer, StoreError> {
+        let sql = "SELECT 1 FROM setting WHERE name = ?";
+        Ok(match peer {
+            Peer::Tox(key) if self.exists(sql, [format!("{GROUP_SETTINGS}{key}")])? => {
+                Peer::Group(key.0)
+            }
+            peer => peer,
+        })
+    }
+
+    pub(super) fn peer_at(&self, row: &Row<'_>, column: usize) -> Result<Peer, StoreError> {
+        let bytes = row.get_ref(column)?.as_blob().unwrap_or_default();
+        self.resolve(Peer::from_bytes(bytes).ok_or_else(|| StoreError::damaged("contact"))?)
+    }
+
     /// All contacts.
     pub fn contacts(&self) -> Result<Vec<Contact>, StoreError> {
-        self.all("SELECT * FROM contact", [], contact_of)
+        self.all("SELECT * FROM contact", [], |row| contact_of(self, row))
     }
 
     /// One contact.
@@ -125,7 +139,7 @@ impl Private<'_> {
         self.one(
             "SELECT * FROM contact WHERE peer = ?",
             [peer.as_bytes()],
-            contact_of,
+            |row| contact_of(self, row),
         )
     }
 

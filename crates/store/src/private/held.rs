@@ -42,7 +42,7 @@ impl Private<'_> {
     pub fn held_messages(&self) -> Result<Vec<StoredMessage>, StoreError> {
         let sql =
             "SELECT message.* FROM held_message CROSS JOIN message USING (number) ORDER BY number";
-        self.all(sql, [], message_of)
+        self.all(sql, [], |row| message_of(self, row))
     }
 
     /// Whether a message waits for the user's review.

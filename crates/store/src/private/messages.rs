@@ -11,7 +11,7 @@ use rusqlite::{Row, params};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Private, contacts::peer_at, message_body::MessageBody, uint};
+use super::{Private, message_body::MessageBody, uint};
 use crate::{error::StoreError, social::notices::most, tables::columns::instant};
 
 /// How far a message has travelled.
@@ -69,10 +69,13 @@ pub struct Pending {
     pub receipts: Vec<Account>,
 }
 
-pub(super) fn message_of(row: &Row<'_>) -> Result<StoredMessage, StoreError> {
+pub(super) fn message_of(
+    private: &Private<'_>,
+    row: &Row<'_>,
+) -> Result<StoredMessage, StoreError> {
     Ok(StoredMessage {
         number: row.get(0)?,
-        peer: peer_at(row, 1)?,
+        peer: private.peer_at(row, 1)?,
         id: MessageId(row.get(2)?),
         outgoing: row.get(3)?,
         date: uint(row, 4)?,
@@ -105,7 +108,7 @@ impl Private<'_> {
         self.all(
             sql,
             params![peer.as_bytes(), date, id, most(limit)],
-            message_of,
+            |row| message_of(self, row),
         )
     }
 
@@ -128,7 +131,7 @@ impl Private<'_> {
         self.all(
             sql,
             params![peer.as_bytes(), date, id, most(limit)],
-            message_of,
+            |row| message_of(self, row),
         )
     }
 
@@ -137,19 +140,21 @@ impl Private<'_> {
         self.one(
             "SELECT * FROM message WHERE id = ? AND peer = ?",
             params![id.0, peer.as_bytes()],
-            message_of,
+            |row| message_of(self, row),
         )
     }
 
     /// The messages with an ID, in all conversations.
     pub fn messages_with_id(&self, id: MessageId) -> Result<Vec<StoredMessage>, StoreError> {
-        self.all("SELECT * FROM message WHERE id = ?", [id.0], message_of)
+        self.all("SELECT * FROM message WHERE id = ?", [id.0], |row| {
+            message_of(self, row)
+        })
     }
 
     /// The latest messages whose files are to be downloaded.
     pub fn wanted_files(&self, limit: usize) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT * FROM message WHERE file_state = 1 ORDER BY number DESC LIMIT ?";
-        self.all(sql, [most(limit)], message_of)
+        self.all(sql, [most(limit)], |row| message_of(self, row))
     }
 
     /// The messages with a file of up to `size` bytes that do not disappear, newest first.
@@ -157,14 +162,14 @@ impl Private<'_> {
     pub fn lasting_files(&self, size: u64) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT * FROM message INDEXED BY message_file WHERE file_state IS NOT NULL AND file_size <= ? AND NOT EXISTS
                      (SELECT 1 FROM message_detail WHERE number = message.number AND timer IS NOT NULL) ORDER BY date DESC";
-        self.all(sql, [instant(size)?], message_of)
+        self.all(sql, [instant(size)?], |row| message_of(self, row))
     }
 
     /// The unread missed calls, latest first.
     pub fn missed_calls(&self, limit: usize) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT message.* FROM contact CROSS JOIN message USING (peer)
                    WHERE number > read AND text <> '' AND NOT outgoing AND call = 0 ORDER BY number DESC LIMIT ?";
-        self.all(sql, [most(limit)], message_of)
+        self.all(sql, [most(limit)], |row| message_of(self, row))
     }
 
     /// The latest messages of all conversations that pass a test.
@@ -175,7 +180,7 @@ impl Private<'_> {
     ) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT * FROM message WHERE text <> '' ORDER BY number DESC";
         let mut find = self.view.conn.prepare_cached(sql)?;
-        let all = find.query_and_then([], message_of)?;
+        let all = find.query_and_then([], |row| message_of(self, row))?;
         all.filter(|row| row.as_ref().map_or(true, &matches))
             .take(limit)
             .collect()
@@ -206,7 +211,7 @@ impl Private<'_> {
         let sql = "SELECT peer FROM contact WHERE state = 1 OR EXISTS (SELECT 1 FROM message
                      WHERE peer = contact.peer AND number > read AND text <> '' AND NOT outgoing
                        AND coalesce(call, 0) = 0)";
-        self.all(sql, [], |row| peer_at(row, 0))
+        self.all(sql, [], |row| self.peer_at(row, 0))
     }
 
     /// Stores a message and returns its number; `None` if it is or was stored already.
@@ -305,7 +310,7 @@ impl Private<'_> {
                      SELECT min(recipient) FROM message_outbox
                      UNION ALL SELECT (SELECT min(recipient) FROM message_outbox WHERE recipient > peer) FROM next WHERE peer IS NOT NULL)
                    SELECT peer FROM next WHERE peer IS NOT NULL";
-        self.all(sql, [], |row| peer_at(row, 0))
+        self.all(sql, [], |row| self.peer_at(row, 0))
     }
 
     /// The outbox for a recipient, oldest first; with an ID, only that message, even if it is held.
@@ -329,7 +334,7 @@ impl Private<'_> {
             |row| {
                 let (devices, _) = row.get_ref(15)?.as_blob().unwrap_or_default().as_chunks();
                 Ok(Pending {
-                    message: message_of(row)?,
+                    message: message_of(self, row)?,
                     queued: uint(row, 14)?,
                     receipts: devices.iter().copied().map(Account).collect(),
                 })

@@ -282,7 +282,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         all_devices,
         backup,
     } = call.object()?;
-    block_on(node.hosts().add_or_move(
+    block_on(node.hosts().add(
         &code,
         hosting::NewHost {
             contacts,

@@ -54,7 +54,7 @@ fn import(call: &ApiCall) -> Result<Answer, Problem> {
         ..Options::default()
     };
     let result = node
-        .import_with(Source::Pipe(&mut file), options, &choices, &mut |_| {})
+        .import(Source::Pipe(&mut file), options, &choices, &mut |_| {})
         .map_err(Problem::refused)?;
     if !choices.confirmed {
         return Answer::of(&result);

@@ -71,7 +71,7 @@ async fn send(
         let file = spool(body.into_data_stream(), app.node.home().path(), MAX_FILE).await?;
         let send = move || {
             app.node
-                .send_file_with(app.node.addressee(&contact)?, &options.name, file, how)
+                .send_file(app.node.addressee(&contact)?, &options.name, file, how)
         };
         let message = spawn_blocking(send).await.map_err(Problem::failed)??;
         Ok((StatusCode::CREATED, Json(message)).into_response())

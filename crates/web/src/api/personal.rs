@@ -139,6 +139,7 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
         Ok(Some(attached.transpose()?))
     };
     let edit = ProfileEdit {
+        syntax: Default::default(),
         avatar: taken(change.avatar, false)?,
         banner: taken(change.banner, true)?,
         display_name: change.display_name,

@@ -425,7 +425,13 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
     };
     let node = &call.app.node;
     let warnings = Vec::from_iter(node.catch_up_for_edit(id)?.map(str::to_owned));
-    node.publish_edit(id, edit, change.replies)?;
+    node.publish_edit(
+        id,
+        Edit {
+            replies: change.replies,
+            ..edit
+        },
+    )?;
     let item = call.view(node.account(), id)?;
     Answer::of(&Published { item, warnings })
 }

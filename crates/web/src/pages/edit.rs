@@ -176,12 +176,10 @@ fn change(request: &PageRequest, id: ItemId, sent: &Fields, has_caught_up: bool)
     if !has_caught_up {
         refuse_once(&id.to_string())?;
     }
-    request.node().publish_edit(
-        id,
-        edit,
-        sent.get("replies")
-            .map(|who| who.parse().unwrap_or_default()),
-    )?;
+    let replies = sent
+        .get("replies")
+        .map(|who| who.parse().unwrap_or_default());
+    request.node().publish_edit(id, Edit { replies, ..edit })?;
     Ok(go(&format!("/at/{}/{id}", request.own())))
 }
 

@@ -231,7 +231,7 @@ known!(
         PublishError::Expired(_) => Some("device-over"),
         PublishError::ClockBehind { .. } | PublishError::SignedAhead { .. } => Some("clock-wrong"),
         PublishError::Outdated | PublishError::Behind => Some("feed-behind"),
-        PublishError::Refused(Refusal::EpochSuperseded) => Some("device-taken-back"),
+        PublishError::InvalidRecord(Refusal::EpochSuperseded) => Some("device-taken-back"),
         _ => None,
     },
     ImportError: |error| match error {

@@ -125,9 +125,7 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
                 replace: form.replace.is_some(),
             };
             let all_devices = form.all_devices.is_some();
-            node.hosts()
-                .add_or_move(&form.code, host, all_devices)
-                .await
+            node.hosts().add(&form.code, host, all_devices).await
         })
         .await;
     request.answer(|_| result.map(|()| go(PATH))).await

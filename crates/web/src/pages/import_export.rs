@@ -213,7 +213,7 @@ fn import(
         let result = (&*file).rewind().map_err(PageError::from).and_then(|()| {
             Ok(app
                 .node
-                .import_with(Source::Pipe(&mut &*file), options, &choices, &mut progress)?)
+                .import(Source::Pipe(&mut &*file), options, &choices, &mut progress)?)
         });
         match result {
             Ok(result) => match result.review.filter(|review| review.pending) {

@@ -80,7 +80,7 @@ async fn send(request: PageRequest, Path(id): Path<String>, body: Multipart) -> 
             let Upload { files, options } = upload?;
             let mut codec = None;
             for (name, file) in files {
-                let sent = request.node().send_file_with(to, &name, file, options)?;
+                let sent = request.node().send_file(to, &name, file, options)?;
                 codec = codec.or(sent.extras.display.unplayable_codec);
             }
             if let Some(codec) = codec.filter(|_| request.swaps) {

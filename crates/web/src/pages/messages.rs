@@ -111,10 +111,11 @@ impl Row {
             {
                 (String::new(), format!("/chats/{id}/picture"))
             }
-            Peer::Tox(key) => {
-                let seed = Account(key.0.first_chunk().copied().unwrap_or_default());
+            id => {
+                let seed = Account(id.as_bytes().first_chunk().copied().unwrap_or_default());
+                let kind = if let Peer::Tox(_) = id { "Tox " } else { "" };
                 (
-                    format!("Tox {:.8}", key.to_string()),
+                    format!("{kind}{:.8}", id.to_string()),
                     crate::identicon::url(seed, &contact.display_name),
                 )
             }

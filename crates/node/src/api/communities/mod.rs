@@ -195,7 +195,7 @@ impl Communities<'_> {
         view.moderators.truncate(REPORTED_TO);
         self.0.writable(|node| {
             for account in &view.moderators {
-                let sent = node.send_reply(Peer::Account(*account).into(), text.trim(), None);
+                let sent = node.send_text(Peer::Account(*account).into(), text.trim(), None, None);
                 sent.map_err(CommunityError::Chat)?;
             }
             Ok(view.moderators.len())

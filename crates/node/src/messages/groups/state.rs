@@ -7,7 +7,7 @@ use ourspace_e2ee::{
     group::{Body, GroupId, Have, Held, Operation, Roster},
 };
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
-use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
+use ourspace_store::{Contact, ContactState, GROUP_SETTINGS, Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,7 @@ use super::{
     pacing::{Pacing, SMALL, TOX_MESH},
 };
 use crate::{
-    messages::{contacts, conversation::GROUP, history::MAX_AHEAD},
+    messages::{contacts, history::MAX_AHEAD},
     people::links::ManagedLink,
 };
 
@@ -87,11 +87,13 @@ pub(crate) struct Group {
 
 impl Group {
     pub(crate) fn load(private: Private<'_>, peer: Peer) -> Result<Option<Self>, StoreError> {
-        Ok(private.cached_settings(&format!("{GROUP}{peer}"))?.pop())
+        Ok(private
+            .cached_settings(&format!("{GROUP_SETTINGS}{peer}"))?
+            .pop())
     }
 
     pub(crate) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
-        private.cached_settings(GROUP)
+        private.cached_settings(GROUP_SETTINGS)
     }
 
     /// Whether another invitation from an account is within the limits.
@@ -291,7 +293,7 @@ impl Group {
         let peer = self.id.peer();
         let old = Self::load(private, peer)?.unwrap_or_default();
         if old != *self {
-            private.put_cached_setting(&format!("{GROUP}{peer}"), self)?;
+            private.put_cached_setting(&format!("{GROUP_SETTINGS}{peer}"), self)?;
         }
         if old.roster.links != self.roster.links {
             ManagedLink::track(private, self.id, &self.roster, now)?;

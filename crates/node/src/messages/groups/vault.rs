@@ -2,9 +2,8 @@
 //! vault (spec 16.7). A restored device finds its groups there, and the removals that it has missed.
 
 use ourspace_e2ee::{
-    extension::Extension,
     group::{Operation, Payload, Update},
-    message::Message,
+    message::{Message, More},
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
@@ -107,9 +106,9 @@ fn send(session: &mut Session<'_>, mut group: Group) -> Result<(), FriendError> 
             ..Update::default()
         }];
         session.send_to_self(&Message {
-            more: Extension {
+            more: More {
                 groups,
-                ..Extension::default()
+                ..More::default()
             },
             ..Message::default()
         })?;

@@ -2,8 +2,8 @@
 
 use ourspace_e2ee::{
     chat::Batch,
-    extension::Extension,
     group::{Have, Payload, Update},
+    message::More,
 };
 use ourspace_protocol::{
     account::Account,
@@ -77,9 +77,9 @@ impl Link {
             key,
             own,
             Batch::default(),
-            Extension {
+            More {
                 groups: vec![update],
-                ..Extension::default()
+                ..More::default()
             },
         );
     }

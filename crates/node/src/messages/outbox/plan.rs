@@ -10,12 +10,16 @@ use std::{
 use ourspace_e2ee::{
     call::Signal,
     chat::{Batch, MessageId, SMALL_FILE},
-    extension::Extension,
     file::encrypted_size,
     group::{GroupId, Have, Payload, Update},
+    message::More,
 };
 use ourspace_protocol::{
-    account::Account, carrier::Detached, hash::sha256, time::Millis, tox::Peer,
+    account::Account,
+    carrier::Detached,
+    hash::sha256,
+    time::Millis,
+    tox::{Peer, ToxKey},
 };
 use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage, Writer};
 
@@ -98,7 +102,9 @@ pub(super) fn tag(parts: &[&[u8]]) -> u64 {
 pub(super) fn key_of(message: StoredMessage, own: Account) -> u64 {
     match message.peer {
         Peer::Account(to) => Item::new(Part::Direct(Box::new(message)), to, 0, 0).key,
-        Peer::Tox(group) => Item::new(Part::Entry(GroupId(group.0), message.id), own, 0, 0).key,
+        Peer::Group(id) | Peer::Tox(ToxKey(id)) => {
+            Item::new(Part::Entry(GroupId(id), message.id), own, 0, 0).key
+        }
     }
 }
 
@@ -149,7 +155,7 @@ impl Item {
         &self,
         private: Private<'_>,
         own: Account,
-        (batch, more): &mut (Batch, Extension),
+        (batch, more): &mut (Batch, More),
     ) -> Result<(), StoreError> {
         match &self.part {
             Part::Call(one) => more.calls.push(one.signal.clone()),

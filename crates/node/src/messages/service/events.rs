@@ -2,8 +2,8 @@
 
 use ourspace_e2ee::{
     chat::Batch,
-    extension::{ExtendedPacket, Extension},
     group::Update,
+    message::{More, Packet},
 };
 use ourspace_protocol::{
     account::Account,
@@ -138,8 +138,8 @@ impl Service<'_> {
     }
 
     fn packet(&mut self, key: ToxKey, json: &str) -> Result<(), MessageError> {
-        let (Ok(ExtendedPacket { packet, more }), Some(connection)) = (
-            serde_json::from_str(json),
+        let (Ok(packet), Some(connection)) = (
+            serde_json::from_str::<Packet>(json),
             self.link.connections.get_mut(&key),
         ) else {
             return Ok(());
@@ -160,12 +160,14 @@ impl Service<'_> {
             )?;
         }
         self.due.next_files = 0;
-        more.groups
+        packet
+            .more
+            .groups
             .iter()
             .try_for_each(|update| self.group_update(key, update))?;
-        match packet.chat == Batch::default() && more.events.is_empty() {
+        match packet.chat == Batch::default() && packet.more.events.is_empty() {
             true => Ok(()),
-            false => self.batch(key, packet.account, &packet.chat, &more),
+            false => self.batch(key, packet.account, &packet.chat, &packet.more),
         }
     }
 
@@ -201,7 +203,7 @@ impl Service<'_> {
         key: ToxKey,
         account: Account,
         batch: &Batch,
-        more: &Extension,
+        more: &More,
     ) -> Result<(), MessageError> {
         let route = self
             .link
@@ -228,7 +230,7 @@ impl Service<'_> {
                     messages: Vec::new(),
                     acks,
                 },
-                Extension::default(),
+                More::default(),
             );
             self.changed();
         }

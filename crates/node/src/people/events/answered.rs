@@ -2,7 +2,7 @@
 //!
 //! Changes arrive with the organizer's feed, which is followed internally until the event is over.
 
-use ourspace_e2ee::{extension::Request, post::PostId};
+use ourspace_e2ee::{post::PostId, request::Request};
 use ourspace_protocol::{
     account::Account,
     event::{Attendance, Event},

@@ -1,9 +1,9 @@
 //! Accepts invitations to be friends, and answers those who accept the user's (spec 16.10).
 
 use ourspace_e2ee::{
-    extension::{Extension, Request},
     invitation::Ticket,
-    message::Message,
+    message::{Message, More},
+    request::Request,
 };
 use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};
 use ourspace_store::PrivateNotice;
@@ -60,9 +60,9 @@ pub(crate) fn answer(
                 )?;
                 added.push(account);
             } else {
-                let more = Extension {
+                let more = More {
                     ticket: Some(claim.ticket),
-                    ..Extension::default()
+                    ..More::default()
                 };
                 session.send(
                     &Message {
@@ -90,13 +90,13 @@ pub(crate) fn send_answers(home: &Home, now: impl FnOnce() -> Millis) -> Result<
         for mut link in session.private.documents::<ManagedLink>()? {
             for (to, denial) in std::mem::take(&mut link.answers) {
                 let message = Message {
-                    more: Extension {
+                    more: More {
                         prekey: session.prekey()?,
                         request: Some(Request::Answer {
                             ticket: to.ticket,
                             denial,
                         }),
-                        ..Extension::default()
+                        ..More::default()
                     },
                     ..Message::default()
                 };

@@ -2,9 +2,8 @@
 //! does not read the user's feed yet. An acceptance or a removal goes into the feed.
 
 use ourspace_e2ee::{
-    extension::Extension,
     invitation::Ticket,
-    message::{AudienceId, Message, Status},
+    message::{AudienceId, Message, More, Status},
 };
 use ourspace_protocol::{account::Account, carrier::REQUEST, limits, time::Millis};
 use ourspace_store::{Private, StoreError};
@@ -134,10 +133,10 @@ fn send_request(
     let message = Message {
         statuses: vec![status],
         device_key: session.device_key()?,
-        more: Extension {
+        more: More {
             prekey: session.prekey()?,
             ticket,
-            ..Extension::default()
+            ..More::default()
         },
         name: session
             .writer

@@ -2,8 +2,7 @@
 
 use ourspace_e2ee::{
     chat::{Batch, DirectMessage, MessageId},
-    extension::Extension,
-    message::Message,
+    message::{Message, More},
 };
 use ourspace_protocol::{account::Account, feed::state::FeedState as _, heads::Heads};
 
@@ -38,9 +37,9 @@ pub(crate) fn send(
         }),
         device_key: session.device_key()?,
         // Without it, the size would tell a claim from a friend request.
-        more: Extension {
+        more: More {
             prekey: session.prekey()?,
-            ..Extension::default()
+            ..More::default()
         },
         name: session.writer.feed(from)?.profile()?.display_name.value,
         ..Message::default()

@@ -7,11 +7,11 @@
 use ourspace_e2ee::{
     Invalid, Key, Rng,
     device::DeviceKey,
-    envelope, extension,
+    envelope,
     group::GroupId,
     invitation::Ticket,
     message::{Message, Status},
-    prekey,
+    prekey, request,
 };
 use ourspace_protocol::{
     account::Account,
@@ -47,7 +47,7 @@ pub(super) enum Opened {
     /// The sender's key and name, and their claim of a payment.
     Payment(DeviceKey, String, Claim),
     /// The sender's prekey and name, and their first message or invitation.
-    Chat(DeviceKey, String, extension::Request),
+    Chat(DeviceKey, String, request::Request),
     /// The same for a request to join a group, with the public key that has signed the prekey.
     Join {
         prekey: DeviceKey,
@@ -166,7 +166,7 @@ pub(super) fn open(
     let signing_key = prekey
         .as_ref()
         .and_then(|_| prekey::signing_key(&message.more.prekey).ok());
-    if let Some(extension::Request::Join { group, ticket }) = message.more.request {
+    if let Some(request::Request::Join { group, ticket }) = message.more.request {
         let (prekey, signing_key) = prekey.zip(signing_key).ok_or(Invalid::Signature)?;
         return Ok(Some(Opened::Join {
             prekey,

@@ -1,6 +1,6 @@
 //! Sends a request to someone who may not read the user's feed.
 
-use ourspace_e2ee::{extension, message::Message};
+use ourspace_e2ee::{message::Message, request};
 use ourspace_protocol::{account::Account, feed::state::FeedState as _};
 
 use super::{
@@ -15,14 +15,14 @@ impl Session<'_> {
     pub(crate) fn send_request(
         &mut self,
         to: Account,
-        request: extension::Request,
+        request: request::Request,
     ) -> Result<(Account, Vec<Account>), FriendError> {
         let message = Message {
             name: self.writer.feed(self.own)?.profile()?.display_name.value,
-            more: extension::Extension {
+            more: ourspace_e2ee::message::More {
                 prekey: self.prekey()?,
                 request: Some(request),
-                ..extension::Extension::default()
+                ..ourspace_e2ee::message::More::default()
             },
             ..Message::default()
         };

@@ -116,6 +116,10 @@ pub struct Edit {
     pub warning: Option<String>,
     /// Alt texts, by one-based attachment index.
     pub alts: Vec<(usize, String)>,
+    /// A new limit on replies.
+    pub replies: Option<crate::publishing::reply_policy::ReplyPolicy>,
+    /// How `text` is written.
+    pub syntax: crate::publishing::short_text::Syntax,
 }
 
 /// An item that was published.

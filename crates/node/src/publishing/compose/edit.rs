@@ -27,33 +27,19 @@ use crate::{
     },
 };
 
-/// Publishes a new version of one of the user's items and keeps the older ones. Publishes nothing
-/// if the item is unchanged.
-///
-/// Tags and mentions from the old text are replaced by those in the new text.
-///
-/// # Errors
-/// [`PublishError`]; nothing is changed.
-pub fn edit(home: &Home, now: Millis, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-    edit_with(home, now, id, edit, &EditOptions::default())
-}
-
 /// What an edit needs besides the changed fields.
 #[derive(Debug, Default)]
-pub(crate) struct EditOptions {
+pub struct EditOptions {
     /// The accounts that the old text mentions by name.
     pub(crate) old_mentions: Vec<Account>,
     /// The accounts that the new text mentions by name.
     pub(crate) new_mentions: Vec<Account>,
-    /// A new limit on replies.
-    pub(crate) replies: Option<ReplyPolicy>,
     /// The new time, place and state of an event.
     pub(crate) event: Option<Event>,
-    pub(crate) syntax: Syntax,
 }
 
-/// Like [`edit`], with options.
-pub(crate) fn edit_with(
+/// Publishes a new version of a public post, unless nothing changes.
+pub fn edit(
     home: &Home,
     now: Millis,
     id: ItemId,
@@ -81,8 +67,9 @@ pub(crate) fn edited(
     options: &EditOptions,
     now: Millis,
 ) -> Result<Option<Item>, PublishError> {
+    let replies = edit.replies;
     let mut new = apply(old.clone(), edit, options)?;
-    if let Some(policy) = options.replies {
+    if let Some(policy) = replies {
         if !matches!(new.kind, Kind::Post | Kind::Quote) {
             return Err(PublishError::refused(
                 "only the first post of a thread can limit replies",
@@ -141,7 +128,7 @@ fn apply(mut item: Item, edit: Edit, options: &EditOptions) -> Result<Item, Publ
     if let Some(text) = edit.text {
         // An address that was mistyped in the old text was never a mention.
         let old = inline::mentions(&item.text).unwrap_or_default();
-        item.text = fit::text(&markdown(&item, &text, options.syntax))?;
+        item.text = fit::text(&markdown(&item, &text, edit.syntax))?;
         let mentions = &mut item.labels.mentions;
         mentions
             .retain(|account| !old.contains(account) && !options.old_mentions.contains(account));

@@ -17,8 +17,8 @@ mod profile;
 
 pub use delete::delete;
 pub use draft::{Draft, Edit, Key, Posted, Relation};
-pub use edit::edit;
-pub(crate) use edit::{EditOptions, edit_with, edited};
+pub(crate) use edit::edited;
+pub use edit::{EditOptions, edit};
 pub(crate) use fit::after;
 pub use follow::{follow, unfollow};
 pub use ids::fresh_id;
@@ -30,7 +30,6 @@ pub use places::lies_at;
 pub(crate) use places::set_location;
 pub(crate) use post::{hide_placeholders, new_item, post_then, published_in, remember};
 pub use post::{post, preview, published};
-pub(crate) use profile::edit_profile_as;
 pub use profile::{ProfileEdit, edit_profile};
 
 #[doc(hidden)]

@@ -28,6 +28,8 @@ pub struct ProfileEdit {
     pub display_name: Option<String>,
     /// The biography, as it was typed.
     pub bio: Option<String>,
+    /// How the biography is written.
+    pub syntax: Syntax,
     /// A small square image, prepared by [`attach`](crate::publishing::attach).
     pub avatar: Option<Option<Attachment>>,
     /// A wide header image.
@@ -57,17 +59,7 @@ pub fn edit_profile(
     edit: ProfileEdit,
     stage: Option<Stage<'_>>,
 ) -> Result<Published, PublishError> {
-    edit_profile_as(home, now, edit, stage, Syntax::Typed)
-}
-
-/// The same for a bio in another syntax.
-pub(crate) fn edit_profile_as(
-    home: &Home,
-    now: Millis,
-    edit: ProfileEdit,
-    stage: Option<Stage<'_>>,
-    syntax: Syntax,
-) -> Result<Published, PublishError> {
+    let syntax = edit.syntax;
     publish_with(home, now, stage, |feed| {
         let old = feed.profile()?;
         let new = apply(old.clone(), edit, syntax, now)?;

@@ -92,6 +92,8 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let has_text = words.is_some();
     words.unwrap_or_else(Words::none).publish(context, |text| {
         let edit = compose::Edit {
+            replies: arguments.replies,
+            syntax: compose::Syntax::Typed,
             text: has_text.then_some(text),
             title: arguments.title,
             tags: arguments
@@ -107,11 +109,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         if is_for_audience {
             context.catch_up_or_warn()?;
         }
-        let posted = Posted::new(context.signing_node()?.publish_edit(
-            id,
-            edit,
-            arguments.replies,
-        )?);
+        let posted = Posted::new(context.signing_node()?.publish_edit(id, edit)?);
         let text = match posted.changed {
             true => format!("edited {id}"),
             false => format!("no changes to {id}"),

@@ -230,7 +230,7 @@ fn add(
     }
     let backup = offers_backup
         && (pairing.yes || !context.can_ask() || prompt::yes("Let this mirror keep your backup?")?);
-    Ok(block_on(node.hosts().add_or_move(
+    Ok(block_on(node.hosts().add(
         &code,
         NewHost {
             contacts,

@@ -226,10 +226,10 @@ fn import(
     };
     let report = if arguments.path.as_os_str() == "-" {
         let mut pipe = io::stdin().lock();
-        node.import_with(Source::Pipe(&mut pipe), options, choices, &mut progress)
+        node.import(Source::Pipe(&mut pipe), options, choices, &mut progress)
     } else {
         let source = Source::Path(&arguments.path);
-        node.import_with(source, options, choices, &mut progress)
+        node.import(source, options, choices, &mut progress)
     };
     bar.finish_and_clear();
     let report = report?;

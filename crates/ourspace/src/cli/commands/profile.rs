@@ -193,6 +193,7 @@ fn change(node: &Node, arguments: &Arguments) -> Result<(), Failure> {
     })?;
     let contact = &arguments.contact;
     let edit = ProfileEdit {
+        syntax: Default::default(),
         display_name: arguments.name.clone(),
         bio: arguments.bio.clone(),
         avatar,

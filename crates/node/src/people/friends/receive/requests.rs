@@ -1,8 +1,8 @@
 //! Applies the requests in the user's mailbox, and the changes to friendships.
 
 use ourspace_e2ee::{
-    extension,
     message::{AudienceId, Membership, Status},
+    request,
 };
 use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};
 use ourspace_store::{PrivateNotice, StoreError, Writer};
@@ -30,7 +30,7 @@ const REQUESTS_READ: &str = "friends.requests_read";
 pub(crate) fn requests(
     home: &Home,
     now: Millis,
-    store_chat: impl Fn(&Writer<'_>, Account, &str, extension::Request) -> Result<bool, StoreError>,
+    store_chat: impl Fn(&Writer<'_>, Account, &str, request::Request) -> Result<bool, StoreError>,
 ) -> Result<bool, FriendError> {
     let own = home.account()?;
     let reader = home.store().read()?;

@@ -53,13 +53,13 @@ pub(super) fn play(
         mara.add_friends(&[friend.account()], true)?;
         friend.add_friends(&[mara.account()], true)?;
     }
-    let say = |from: &Node, to: Peer, text| from.send_message(to.into(), text);
+    let say = |from: &Node, to: Peer, text| from.send_text(to.into(), text, None, None);
     let to_mara = Peer::Account(mara.account());
     say(mara, Peer::Account(teo.account()), "How was the trip?")?;
     let mut album = FileOptions::default();
     album.album = Some(1);
     for (name, bytes) in &PICTURES[2..] {
-        teo.send_file_with(to_mara.into(), name, Cursor::new(bytes), album)?;
+        teo.send_file(to_mara.into(), name, Cursor::new(bytes), album)?;
     }
     teo.send_text(
         to_mara.into(),

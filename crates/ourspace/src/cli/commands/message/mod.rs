@@ -199,7 +199,7 @@ fn send(
     let node = context.signing_node()?;
     match text {
         Some((text, reply_to)) => {
-            let sent = node.send_reply(to, text, reply_to)?;
+            let sent = node.send_text(to, text, reply_to, None)?;
             queued(context, &sent)?;
         }
         None => {
@@ -243,7 +243,7 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
     let mut last = None;
     for (path, file) in given.file.iter().zip(files) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let sent = node.send_file_with(to, &name, file, options);
+        let sent = node.send_file(to, &name, file, options);
         if sent.is_err() && last.is_some() {
             context.output.say(format!(
                 "only the files before {} were queued",

@@ -1,6 +1,8 @@
 //! The content of envelopes: audience keys, the status of a friendship, and the state that the
 //! devices of one account share.
 
+mod chat;
+
 use ourspace_protocol::{
     account::Account,
     feed::check::forms,
@@ -10,7 +12,8 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Invalid, Key, chat::Batch, encoding, extension::Extension, share::Note};
+pub use self::chat::{MAX_READ, More, Packet, Shared};
+use crate::{Invalid, Key, chat::Batch, encoding, share::Note};
 
 /// The most devices that a membership lists.
 pub const MAX_DEVICES: usize = 16;
@@ -194,8 +197,8 @@ pub struct Message {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub guardian: Vec<Note>,
     #[doc(hidden)]
-    #[serde(skip_serializing_if = "Extension::is_empty")]
-    pub more: Extension,
+    #[serde(skip_serializing_if = "More::is_empty")]
+    pub more: More,
 }
 
 impl Message {

@@ -1,9 +1,7 @@
-//! The `more` key of envelopes and Tox packets, which release 0.2.0 ignores (spec 16.2).
+//! What a message or a Tox packet says about conversations (spec 12.3, 16.2).
 
 use ourspace_protocol::{
-    event::Attendance,
-    feed::model::ItemId,
-    host::invitation::Denial,
+    account::Account,
     link::is_peer,
     time::{MAX_MILLIS, Millis},
     tox::Peer,
@@ -12,20 +10,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     call::{MAX_SIGNALS, Signal},
-    chat::{DirectMessage, MessageId, Packet},
+    chat::{Batch, DirectMessage, MessageId},
     details::{Details, MAX_TIMER},
     encoding,
-    group::{GroupId, Update},
+    group::Update,
     invitation::Ticket,
+    request::Request,
 };
 
 /// The most messages that are named as read in one conversation.
 pub const MAX_READ: usize = 16;
 
-/// What accompanies a batch.
+/// The `more` key of a message or a packet. Feeds hold messages with this nesting, so it is part of the format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Extension {
+pub struct More {
     /// Direct messages without text, whose details have an event.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<DirectMessage>,
@@ -73,45 +72,7 @@ pub struct Shared {
     pub archived: Option<(Millis, Option<Millis>)>,
 }
 
-/// A first message or an invitation, for someone who does not read the sender's feed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "type", rename_all = "lowercase")]
-pub enum Request {
-    /// Unless it is `complete`, the text is only a preview.
-    Message {
-        message: DirectMessage,
-        complete: bool,
-    },
-    Invitation {
-        group: GroupId,
-        name: String,
-        round: u32,
-    },
-    /// Asks the admin who issued a group's link for an invitation.
-    Join { group: GroupId, ticket: Ticket },
-    /// Says why a `join` request has not admitted its sender. Without a denial, it waits for approval.
-    Answer {
-        ticket: Ticket,
-        denial: Option<Denial>,
-    },
-    /// Answers one of the recipient's events (spec 4.14). The answer with the greatest date counts.
-    Rsvp {
-        event: ItemId,
-        answer: Attendance,
-        date: Millis,
-    },
-}
-
-/// A Tox packet with an extension.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ExtendedPacket {
-    #[serde(flatten)]
-    pub packet: Packet,
-    #[serde(default, skip_serializing_if = "Extension::is_empty")]
-    pub more: Extension,
-}
-
-impl Extension {
+impl More {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
@@ -130,5 +91,37 @@ impl Extension {
             && self.peer.as_deref().is_none_or(is_peer)
             && self.read.iter().all(|(_, ids)| ids.len() <= MAX_READ)
             && self.conversations.iter().all(|(_, one)| is_in_range(one))
+    }
+}
+
+/// A batch over Tox. The recipient checks that the account has published the sender's Tox ID.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Packet {
+    /// The sending device's account.
+    pub account: Account,
+    /// Messages and acknowledgements.
+    #[serde(default)]
+    pub chat: Batch,
+    /// The messages whose files the recipient should offer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub want: Vec<MessageId>,
+    /// Whether another device has answered or declined the call that rings at the recipient.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub handled: bool,
+    #[serde(default, skip_serializing_if = "More::is_empty")]
+    pub more: More,
+}
+
+impl Packet {
+    /// A packet that only names its sender.
+    #[must_use]
+    pub fn new(account: Account) -> Self {
+        Self {
+            account,
+            chat: Batch::default(),
+            want: Vec::new(),
+            handled: false,
+            more: More::default(),
+        }
     }
 }
