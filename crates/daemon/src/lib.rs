@@ -6,6 +6,8 @@
 //! The node has its own threads and async runtime, and this API blocks. In async code, call it, and
 //! drop the handle, on a blocking thread.
 
+#![warn(missing_docs)]
+
 mod demo_process;
 mod handle;
 mod in_process;

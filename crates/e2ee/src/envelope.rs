@@ -34,7 +34,6 @@ pub fn seal(
 }
 
 /// Like [`seal`], but some random slots get the tags of `hints`. Those keys recognize the envelope, and cannot open it.
-#[doc(hidden)]
 pub fn seal_with_hints(
     message: &Message,
     pairs: &[Key],
@@ -132,14 +131,12 @@ pub fn open(
 }
 
 /// The random value that identifies an envelope.
-#[doc(hidden)]
 #[must_use]
 pub fn salt(payload: &[u8]) -> Option<&[u8; 16]> {
     payload.get(1..)?.first_chunk()
 }
 
 /// The position of a pair key's slot in an envelope.
-#[doc(hidden)]
 #[must_use]
 pub fn find_slot(payload: &[u8], pair: &Key) -> Option<usize> {
     let (header, slots) = payload.split_first_chunk::<HEADER_BYTES>()?;
@@ -151,7 +148,6 @@ pub fn find_slot(payload: &[u8], pair: &Key) -> Option<usize> {
 }
 
 /// Overwrites a slot, so that its pair key no longer opens the envelope. The slots stay sorted.
-#[doc(hidden)]
 pub fn erase_slot(payload: &mut [u8], position: usize, rng: &mut Rng) {
     let slots = payload.get_mut(HEADER_BYTES..).unwrap_or_default();
     if let Some(slot) = slots.chunks_exact_mut(SLOT_BYTES).nth(position) {

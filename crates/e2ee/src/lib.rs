@@ -17,36 +17,28 @@
 //!
 //! Like `protocol`, this crate does no I/O. The caller seeds the [`Rng`] and supplies the time.
 
-#[doc(hidden)]
 pub mod call;
 pub mod chat;
-#[doc(hidden)]
 pub mod community;
 pub mod contact;
-#[doc(hidden)]
 pub mod details;
 pub mod device;
 mod encoding;
 pub mod envelope;
 mod error;
 pub mod file;
-#[doc(hidden)]
 pub mod group;
-#[doc(hidden)]
 pub mod invitation;
 mod key;
-#[doc(hidden)]
 pub mod link_keys;
 pub mod message;
 pub mod pair;
 mod placement;
 pub mod post;
-#[doc(hidden)]
 pub mod prekey;
 pub mod request;
 pub mod share;
 pub mod vault;
-#[doc(hidden)]
 pub mod web_push;
 
 pub use error::Invalid;

@@ -57,7 +57,6 @@ pub struct Share {
 /// What a guardian says in an envelope.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Note {
     /// To the owner: the guardian has stored a share.
     Stored {

@@ -11,7 +11,6 @@ mod error;
 mod json;
 pub mod site;
 mod web;
-#[doc(hidden)]
 pub mod websocket;
 
 pub use error::HttpError;

@@ -22,5 +22,4 @@ mod streaming;
 mod uploads;
 mod view;
 
-#[doc(hidden)]
 pub use {params::Params, server::router, state::Origins};

@@ -4,7 +4,6 @@ use std::io;
 
 /// A file was rejected, or could not be read or written.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum MediaError {
     /// The file type is unsupported.
     #[error("{found} is not supported: {advice}")]

@@ -13,7 +13,6 @@ const META_BYTES: usize = 1 << 20;
 
 /// What the header of a HEIC or AVIF image says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Heif {
     /// Whether it is AVIF.
     pub is_avif: bool,

@@ -125,14 +125,12 @@ fn variants(
 }
 
 /// Whether a picture has several frames.
-#[doc(hidden)]
 #[must_use]
 pub fn is_animated(bytes: &[u8]) -> bool {
     open(bytes).is_ok_and(|file| file.frames > 1)
 }
 
 /// An animated WebP as a GIF, unless that has more than `limit` bytes.
-#[doc(hidden)]
 #[must_use]
 pub fn animated_gif(bytes: &[u8], limit: usize) -> Option<Vec<u8>> {
     let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
@@ -170,7 +168,6 @@ pub fn podcast_cover(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
 ///
 /// # Errors
 /// As [`picture`].
-#[doc(hidden)]
 pub fn link_preview(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
     let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
     let stripped = open_within(bytes, REMOTE_MEMORY)?;

@@ -94,7 +94,6 @@ pub struct Clean {
 
 /// A video or sound that was copied, and whether browsers will play it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Stream {
     /// What is known of the copy.
     pub clean: Clean,

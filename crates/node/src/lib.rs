@@ -32,7 +32,6 @@ pub mod account;
 pub mod api;
 pub mod background;
 pub mod blog;
-#[doc(hidden)]
 pub mod communities;
 pub mod foreign;
 pub mod home;

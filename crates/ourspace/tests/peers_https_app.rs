@@ -8,7 +8,6 @@ use crate::{
     club::{Server, certified, club, curl, free_port, member, options},
     hosting::mirror_with,
     nodes::until,
-    owner::node,
     peers_https::pebble,
     support::Shell,
 };

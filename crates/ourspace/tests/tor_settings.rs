@@ -13,7 +13,7 @@ use crate::{
     chain::{STRANGER, text},
     nodes::{Node, until},
     schema,
-    served::{Guest, Program, after},
+    served::{Guest, Program},
     support::{PASSWORD, Shell},
     tor::{NOBODY, link, locations, status},
 };

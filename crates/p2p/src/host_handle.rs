@@ -27,7 +27,6 @@ impl Node {
     }
 
     /// On a mirror: makes sure that a user's device knows that these feeds are here.
-    #[doc(hidden)]
     pub async fn offer_feeds(&self, peer: &str, accounts: Vec<Account>) {
         if let Ok(peer) = peer.parse() {
             drop(
@@ -38,7 +37,6 @@ impl Node {
     }
 
     /// Asks a connected peer for its records of an account. The caller sets a timeout.
-    #[doc(hidden)]
     pub async fn records_of(&self, peer: &str, account: Account) -> Vec<Vec<u8>> {
         let (found, mut candidates) = mpsc::channel(FOUND);
         let mut records = Vec::new();

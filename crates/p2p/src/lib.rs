@@ -84,5 +84,4 @@ pub use peer_protocol::frames;
 pub use ranges::first_range;
 pub use status::{Peer, Relayed, Status};
 pub use task::Task;
-#[doc(hidden)]
 pub use websocket_transport::WebSockets;

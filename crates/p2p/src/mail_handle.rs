@@ -14,7 +14,6 @@ const QUEUE: usize = 32;
 
 impl Node {
     /// Returns the requests for threads that peers send from now on: the peer ID, the message, and where to respond.
-    #[doc(hidden)]
     pub async fn serve_threads(&self) -> mpsc::Receiver<HostRequest> {
         let (sender, requests) = mpsc::channel(QUEUE);
         self.quietly(Command::Post(Post::ServeThreads(sender)))

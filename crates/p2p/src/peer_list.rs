@@ -6,7 +6,6 @@ pub(crate) const MAX_BYTES: usize = 4096;
 const MAX_PEERS: usize = 8;
 
 /// The first eight direct addresses with a public IP address, at most one for each.
-#[doc(hidden)]
 #[must_use]
 pub fn peer_list(bytes: &[u8]) -> Vec<Address> {
     let mut peers: Vec<Address> = Vec::new();

@@ -45,7 +45,6 @@ struct Shared {
 }
 
 /// The caller's end of the transport.
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct WebSockets {
     shared: Arc<Shared>,

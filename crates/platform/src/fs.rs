@@ -25,7 +25,6 @@ pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
 }
 
 /// Fails if this system would take a file's name for a device or a stream.
-#[doc(hidden)]
 pub fn check_name(path: &Path) -> io::Result<()> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     match crate::names::local(&name) == name {
@@ -39,7 +38,6 @@ pub fn check_name(path: &Path) -> io::Result<()> {
 
 /// Gives a temporary file its name, waiting as [`rename`] does. `how` is [`NamedTempFile::persist`] or
 /// [`NamedTempFile::persist_noclobber`].
-#[doc(hidden)]
 pub fn persist<'p>(
     file: NamedTempFile,
     path: &'p Path,

@@ -31,7 +31,6 @@ pub struct Stat {
 
 /// The service could not be changed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum AutostartError {
     /// No service manager answers.
     #[error(

@@ -20,7 +20,6 @@ pub const URL: &str = "https://ourspace.invalid/encrypted/1";
 pub const REQUEST: ItemId = ItemId(*b"friend-req");
 
 /// The payload type of a website's CSS and chosen replies, which are not encrypted (spec 15.8).
-#[doc(hidden)]
 pub const WEBSITE_TYPE: u8 = 12;
 
 /// The names in `more` that hold the payload, in order.

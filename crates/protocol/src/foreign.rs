@@ -16,7 +16,6 @@ const PLACEHOLDER: [u8; 7] = *b"\0\0\0\0ext";
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Network {
     /// Bluesky.
     Bluesky = 1,

@@ -1,19 +1,12 @@
 //! Pairing codes and messages of an always-on mirror (`/ourspace/host/1`, spec 15).
 
-#[doc(hidden)]
 pub mod alerts;
-#[doc(hidden)]
 pub mod attachment;
-#[doc(hidden)]
 pub mod backup;
-#[doc(hidden)]
 pub mod call;
 mod code;
-#[doc(hidden)]
 pub mod community;
-#[doc(hidden)]
 pub mod invitation;
-#[doc(hidden)]
 pub mod link;
 
 use std::fmt;
@@ -39,7 +32,6 @@ pub const MAX_ACCOUNTS: usize = 500;
 pub const MAX_ADDRESSES: usize = 8;
 
 /// Bytes, which JSON holds as Base64url. `Debug` does not show them.
-#[doc(hidden)]
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Blob(pub Vec<u8>);
@@ -69,14 +61,12 @@ impl fmt::Debug for Blob {
 /// What a device asks of its mirror. Each request replaces the device's previous one.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Request {
     /// The secret of a pairing code. Such a request only pairs.
     pub pair: Option<[u8; 16]>,
     /// Ends this device's use of the mirror.
     pub leave: bool,
     /// With `leave`: also ends the use by the account's other devices.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub all_devices: bool,
     /// The root of the user's feed on this device.
@@ -86,17 +76,14 @@ pub struct Request {
     /// The ntfy topic to alert while the device is offline.
     pub alerts: Option<String>,
     /// The version of the device's [alert rules](alerts::Rules), while its alerts are on.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rules: Option<Blob>,
     /// What else to do, once.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub action: Option<Action>,
 }
 
 /// The part of a request that is not repeated (spec 15.7). Each is idempotent.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
@@ -212,7 +199,6 @@ impl Request {
 }
 
 /// The bytes that count toward a user's quota.
-#[doc(hidden)]
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
 )]
@@ -258,7 +244,6 @@ impl Usage {
 /// A mirror's answer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Response {
     /// Why the request had no effect. The other fields are then empty.
     pub refused: Option<Refusal>,
@@ -279,73 +264,54 @@ pub struct Response {
     /// Its clock.
     pub time: Option<Millis>,
     /// The origin of its HTTPS server.
-    #[doc(hidden)]
     pub origin: Option<String>,
     /// The URL of the browser app that its guests use.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub app: Option<String>,
     /// The user's handle.
-    #[doc(hidden)]
     pub handle: Option<String>,
     /// How many more guests the user may invite. `None` outside a [report](Self::is_report).
-    #[doc(hidden)]
     pub guests: Option<u32>,
     /// For [`Action::Resolve`]: the record of the tree that it has.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<Vec<u8>>,
     /// What counts toward the user's quota. `None` outside a report.
-    #[doc(hidden)]
     pub usage: Option<Usage>,
     /// Whether it refuses text for lack of quota.
-    #[doc(hidden)]
     pub over_quota: bool,
     /// How many of `files` its operator has removed.
-    #[doc(hidden)]
     pub removed: u64,
     /// The version of the device's alert rules that it has.
-    #[doc(hidden)]
     pub rules: Option<Blob>,
     /// Why its last alert for the device failed.
-    #[doc(hidden)]
     pub alert_problem: Option<String>,
     /// When the device's backup, or its last increment, was made.
-    #[doc(hidden)]
     pub backup: Option<Millis>,
     /// The number of that backup's increments.
     pub increments: u32,
     /// With [`Refusal::NotPaired`]: until when the backups of the removed user can be restored.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backups_until: Option<Millis>,
     /// The account's other devices that use it.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub devices: Vec<Account>,
     /// Whether the user has deleted their backups, on any device, and has not asked for one since.
-    #[doc(hidden)]
     pub backups_off: bool,
     /// Whether it has a much larger backup of a device that no longer uses it.
-    #[doc(hidden)]
     pub has_orphan: bool,
     /// For a [`backup::Query`]: the descriptors, or one part. For a [`link::Claim`]: the confirmation code.
     /// For [`Action::Attachment`]: its result.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub data: Vec<Blob>,
     /// For [`Action::Link`]: the device that has scanned the code.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub claim: Option<Box<link::Claim>>,
     /// Whether it speaks this version of the protocol. A report without it is from a mirror that is too old to use.
     #[serde(rename = "calls")]
     pub is_current: bool,
     /// Whether the user is in its directory.
-    #[doc(hidden)]
     pub listed: bool,
     /// If the user is its operator: the number of reports and requests to join that are open.
-    #[doc(hidden)]
     pub operator: Option<u32>,
 }
 
@@ -360,7 +326,6 @@ impl Response {
 /// Why a mirror refuses a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Refusal {
     /// The pairing code is unknown, used or expired.
     #[error(

@@ -10,7 +10,6 @@
 
 pub mod account;
 pub mod announcement;
-#[doc(hidden)]
 pub mod backoff;
 pub mod call;
 pub mod carrier;
@@ -19,10 +18,8 @@ pub mod contact;
 pub mod dag;
 pub mod delta;
 pub mod eip712;
-#[doc(hidden)]
 pub mod event;
 pub mod feed;
-#[doc(hidden)]
 pub mod foreign;
 pub mod gittorrent;
 pub mod grant;
@@ -42,10 +39,8 @@ pub mod record;
 pub mod seams;
 pub mod signature;
 pub mod succession;
-#[doc(hidden)]
 pub mod thread_sync;
 pub mod time;
 pub mod tox;
 pub mod verify;
-#[doc(hidden)]
 pub mod web_links;

@@ -28,7 +28,6 @@ pub struct Link {
 }
 
 /// Splits a web URL whose fragment is an `ourspace:` link (spec 15.9) into the page and the link.
-#[doc(hidden)]
 #[must_use]
 pub fn in_url(text: &str) -> Option<(&str, &str)> {
     let (page, link) = text.trim().split_once('#')?;
@@ -37,7 +36,6 @@ pub fn in_url(text: &str) -> Option<(&str, &str)> {
 }
 
 /// The `ourspace:` link in such a URL, or else the text itself.
-#[doc(hidden)]
 #[must_use]
 pub fn unwrap_url(text: &str) -> &str {
     in_url(text).map_or(text, |(_, link)| link)
@@ -120,7 +118,6 @@ impl FromStr for Address {
 }
 
 /// Whether `text` looks like a base58 peer ID: 52 characters for Ed25519 keys, 46 for hashed keys.
-#[doc(hidden)]
 #[must_use]
 pub fn is_peer(text: &str) -> bool {
     let base58 = |byte: u8| byte.is_ascii_alphanumeric() && !b"0OIl".contains(&byte);
@@ -164,7 +161,6 @@ impl Link {
     }
 
     /// Notes the page whose URL had this link. A website's Follow page has the feed beside it.
-    #[doc(hidden)]
     #[must_use]
     pub fn on_page(mut self, page: &str) -> Self {
         let base = page
@@ -180,7 +176,6 @@ impl Link {
     }
 
     /// The URLs at which the feed may be.
-    #[doc(hidden)]
     #[must_use]
     pub fn locations(&self) -> Vec<String> {
         self.onion

@@ -172,7 +172,6 @@ pub fn parse_record(text: &str) -> Option<Result<Account, AccountError>> {
 
 /// Whether a display name could pass for a different one (UTS 39): it has invisible characters, or a
 /// word that mixes scripts, or Latin letters and accents that are not what they seem.
-#[doc(hidden)]
 #[must_use]
 pub fn may_imitate(name: &str) -> bool {
     let is_symbol = |c: char| matches!(c, '\u{2600}'..='\u{27bf}' | '\u{1f300}'..='\u{1faff}');

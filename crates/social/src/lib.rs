@@ -13,19 +13,14 @@ use ourspace_protocol::{
     foreign::{Network, PostRef},
     seams::{
         api_client::ApiClient,
-        social::{
-            Call, Change, History, Login, NewPost, Outcome, Page, Query, SignIn, Social,
-            SocialError,
-        },
+        social::{Call, Change, History, Login, NewPost, Outcome, Page, Query, SignIn, Social},
     },
 };
 
-#[doc(hidden)]
 pub use crate::client::Config;
 use crate::client::{Client, NoHistory};
 
 /// Creates the adapter.
-#[doc(hidden)]
 #[must_use]
 pub fn adapter(http: Arc<dyn ApiClient>, config: Config) -> Arc<dyn Social> {
     Arc::new(Adapter {
@@ -55,7 +50,6 @@ macro_rules! dispatch {
                 Network::Bluesky => bluesky::$function(client, $argument).await,
                 Network::Mastodon => mastodon::$function(client, $argument).await,
                 Network::Nostr => nostr::$function(client, $argument).await,
-                _ => Err(SocialError::NotFound),
             }
         })
     };

@@ -17,7 +17,6 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError`]. Each database is then as before, or converted.
-    #[doc(hidden)]
     pub fn convert(&self) -> Result<(), StoreError> {
         let writing = self.writing()?;
         let mut side = writing.side.lock().unwrap_or_else(PoisonError::into_inner);
@@ -39,7 +38,6 @@ impl Store {
     }
 
     /// Whether a folder has a database that anyone can read.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_unencrypted(folder: &Path) -> bool {
         let path = shared::database(folder);

@@ -27,9 +27,7 @@ mod tables;
 mod wal;
 
 pub use blobs::{incoming::Incoming, kept::KeptFile, partial::PartialFile, stage::Stage};
-#[doc(hidden)]
 pub use change_log::{BackupChain, Unsaved, increment::Increment};
-#[doc(hidden)]
 pub use db::writer::ChangeScope;
 pub use db::{
     holdings::{Info, Kept},
@@ -37,7 +35,6 @@ pub use db::{
     writer::Writer,
 };
 pub use error::StoreError;
-#[doc(hidden)]
 pub use feeds::lost_versions::{LostVersion, MissingEntry};
 pub use feeds::{
     media::Media,
@@ -60,7 +57,6 @@ pub use private::{
     messages::{Delivery, Pending, StoredMessage},
     notices::PrivateNotice,
 };
-#[doc(hidden)]
 pub use private::{
     chats::{EntryRow, QueuedEntry},
     communities::CommunityRow,
@@ -86,11 +82,8 @@ pub use social::{
     webfeed::WebFeed,
 };
 pub use store::Store;
-#[doc(hidden)]
 pub use tables::fold::is_unspaced;
-#[doc(hidden)]
 pub use tables::follow_modes::FollowModes;
-#[doc(hidden)]
 pub use tables::phrase::Searchable;
 pub use tables::{
     carriers::CarrierState,

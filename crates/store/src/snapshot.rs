@@ -93,7 +93,6 @@ impl Store {
 
 impl crate::Reader<'_> {
     /// The number of text messages that do not disappear.
-    #[doc(hidden)]
     pub fn lasting_messages(&self) -> Result<u32, StoreError> {
         let sql = "SELECT count(*) FROM message WHERE text <> '' AND number NOT IN (SELECT number FROM message_detail WHERE timer IS NOT NULL)";
         Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)

@@ -7,7 +7,6 @@ use std::fmt::Debug;
 
 /// A crash injection point in a durable write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Step {
     /// A migration was applied, not yet committed.
     Migrated,

@@ -234,13 +234,11 @@ impl Store {
         self.on_scoped_change(move |_| hook());
     }
 
-    #[doc(hidden)]
     pub fn on_scoped_change(&mut self, hook: impl Fn(ChangeScope) + Send + Sync + 'static) {
         self.on_change = ChangeHook(Box::new(hook));
     }
 
     /// Frees the page caches and the spare read connections.
-    #[doc(hidden)]
     pub fn release_memory(&self) -> Result<(), StoreError> {
         if let Ok(side) = self.writing()?.side.try_lock() {
             side.conn.release_memory()?;
@@ -311,7 +309,6 @@ impl Store {
     }
 
     /// Removes sent announcements from the outbox. No service waits for that, so the [hook](Self::on_change) is not called.
-    #[doc(hidden)]
     pub fn announced(&self, numbers: &[i64]) -> Result<(), StoreError> {
         self.write_and_then(
             |writer| {
@@ -447,7 +444,6 @@ impl Store {
     }
 
     /// The steps that SQLite has run for each statement since the last call. The first starts counting.
-    #[doc(hidden)]
     pub fn take_steps(&self) -> Result<std::collections::BTreeMap<String, u64>, StoreError> {
         let steps = self.shared.steps.get_or_init(Default::default);
         self.with_writer(|conn| steps.attach(conn))?;

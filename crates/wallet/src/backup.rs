@@ -18,7 +18,6 @@
 //! The version fixes the scrypt parameters. They are not stored, so a crafted file cannot make
 //! decryption more expensive.
 
-#[doc(hidden)]
 pub mod for_account;
 mod stored_key;
 

@@ -79,7 +79,6 @@ pub fn create(path: &Path) -> Result<SecretKey, DeviceError> {
 }
 
 /// Like [`create`], for a given key.
-#[doc(hidden)]
 pub fn save(path: &Path, key: &SecretKey) -> Result<(), DeviceError> {
     let secret = Zeroizing::new(HEXLOWER.encode(key.expose()));
     let contents = Contents {

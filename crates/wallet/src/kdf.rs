@@ -14,10 +14,8 @@ const PBKDF2_ROUNDS: u64 = 10_000_000;
 
 /// The one password whose keys are cheap to derive, for tests. It is public, so no cost would
 /// protect it, and no setting or build can weaken the key of a secret password (decision 0056).
-#[doc(hidden)]
 pub const TEST_PASSWORD: &str = "insecure test password";
 /// Stands in for the password in the browser app, which asks for none and erases the keystore instead.
-#[doc(hidden)]
 pub const NO_PASSWORD: &str = "no password";
 
 /// Why a file's key derivation parameters were rejected.

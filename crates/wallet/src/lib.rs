@@ -37,7 +37,6 @@ pub mod keystore;
 pub mod mnemonic;
 pub mod pasted;
 mod random;
-#[doc(hidden)]
 pub mod storage_key;
 pub mod strength;
 pub mod successor;

@@ -21,7 +21,7 @@ impl Explain {
             HostState::Revoked => "host-revoked",
             HostState::Removed => "host-removed",
             HostState::Outdated => "host-outdated",
-            _ => "host-unreachable",
+            HostState::Unreachable => "host-unreachable",
         });
         Finding {
             what: "mirror",
@@ -60,7 +60,6 @@ impl Explain {
     }
 
     /// The devices that would stay on a mirror if this one left it.
-    #[doc(hidden)]
     #[must_use]
     pub fn host_other_devices(self, host: &HostView) -> Option<String> {
         let devices = Some(&host.other_devices)
@@ -80,7 +79,6 @@ impl Explain {
     }
 
     /// For a mirror's operator: whether it relays calls.
-    #[doc(hidden)]
     #[must_use]
     pub fn mirror_calls(self, mirror: &MirrorStatus) -> String {
         match &mirror.turn {
@@ -108,7 +106,6 @@ impl Explain {
     }
 
     /// How much of a quota is used, and by what.
-    #[doc(hidden)]
     #[must_use]
     pub fn quota(self, used: u64, limit: u64, usage: Usage) -> String {
         let parts = [
@@ -130,7 +127,6 @@ impl Explain {
     }
 
     /// The state of this device's backup on a mirror.
-    #[doc(hidden)]
     #[must_use]
     pub fn host_backup(self, host: &HostView) -> Option<Finding> {
         let backup = &host.backup;
@@ -160,14 +156,12 @@ impl Explain {
     }
 
     /// What removing a user does.
-    #[doc(hidden)]
     #[must_use]
     pub fn host_removal(self) -> String {
         self.0.t("host-remove-user-text")
     }
 
     /// What a backup on a mirror is.
-    #[doc(hidden)]
     #[must_use]
     pub fn host_backup_disclosure(self) -> String {
         self.0.t("host-backup-text")

@@ -6,7 +6,6 @@ use crate::explain::Explain;
 
 impl Explain {
     /// That a link can admit more people than the mirror has places for.
-    #[doc(hidden)]
     #[must_use]
     pub fn invite_places(self, places: u32) -> String {
         self.0.n("invite-places", places)

@@ -39,7 +39,6 @@ mod explain_hosts;
 mod explain_invite;
 mod explain_people;
 mod files;
-#[doc(hidden)]
 pub mod frontend;
 mod i18n;
 mod identicon;
@@ -47,10 +46,8 @@ mod import_export;
 mod live;
 mod mirror_site;
 mod pages;
-#[doc(hidden)]
 pub mod responses;
 mod router;
-#[doc(hidden)]
 pub mod schema;
 mod server;
 mod site;
@@ -58,11 +55,9 @@ mod state;
 mod uploads;
 mod view;
 
-#[doc(hidden)]
 pub use api::schemas::api_schemas;
 pub use auth::{Hosts, Key};
 pub use explain::{Explain, Finding};
-#[doc(hidden)]
 pub use mirror_site::MirrorSite;
 pub use router::AppRouter;
 pub use server::serve;

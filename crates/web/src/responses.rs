@@ -99,7 +99,6 @@ pub struct Vault {
 }
 
 /// The result of revoking links.
-#[doc(hidden)]
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Revoked {
     /// Whether a link's mirror could not be told yet. It admits people until the running node has reached it.

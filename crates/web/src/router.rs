@@ -68,7 +68,6 @@ impl AppRouter {
     }
 
     /// With a `runner`, the pages can also restore from a mirror.
-    #[doc(hidden)]
     pub fn begin_with(
         &self,
         home: PathBuf,
@@ -83,7 +82,6 @@ impl AppRouter {
     }
 
     /// Like [`begin`](Self::begin), but asks for the password of a locked data directory.
-    #[doc(hidden)]
     pub fn ask_password(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
         let (sender, unlocked) = mpsc::channel(1);
         let waiting = beginning::Beginning::new(home, clock, sender, self.open.subscribe());
@@ -92,7 +90,6 @@ impl AppRouter {
     }
 
     /// Replaces the key for the pages that are served next.
-    #[doc(hidden)]
     pub fn set_key(&mut self, key: Key) {
         self.close();
         self.auth.key = key;
@@ -109,7 +106,6 @@ impl AppRouter {
     }
 
     /// Like [`serve_shared`](Self::serve_shared), and calls `ready` before it releases the browsers that wait.
-    #[doc(hidden)]
     pub fn serve_then<T>(&self, site: Arc<Site>, node: Arc<Node>, ready: impl FnOnce() -> T) -> T {
         let mut auth = self.auth.clone();
         auth.node = Some(Arc::clone(&node));

@@ -22,7 +22,6 @@ pub struct Entry {
 }
 
 /// Lists entries as `"name" as Title: Type, …;`. A doc comment is the description.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! schemas {
     ($($(#[doc = $doc:literal])* $name:literal as $title:ident: $($type:ty),+;)*) => {

@@ -10,7 +10,7 @@ use ourspace_protocol::{
     seams::Signer,
     succession::read_claim,
     time::{MAX_MILLIS, Millis},
-    tox::{Peer, ToxKey},
+    tox::Peer,
     verify::{KnownGrants, verify_grant, verify_succession},
 };
 use serde::{Deserialize, Serialize};

@@ -196,7 +196,6 @@ pub struct Message {
     /// What a guardian says about a share.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub guardian: Vec<Note>,
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "More::is_empty")]
     pub more: More,
 }

@@ -117,7 +117,6 @@ impl Client {
     }
 
     /// Sends one request, and returns the whole response with its headers. Only its `Content-Type` is passed on.
-    #[doc(hidden)]
     pub async fn send(
         &self,
         request: hyper::Request<Bytes>,
@@ -192,7 +191,6 @@ impl Client {
 }
 
 /// A dialer whose streams are secure WebSockets.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct WebSocketDialer(pub Client);
 

@@ -103,7 +103,6 @@ fn put(out: &mut Vec<u8>, kind: [u8; 4], data: &[u8]) {
 }
 
 /// Whether a file is a PNG with the transfer function PQ or HLG (ITU-T H.273).
-#[doc(hidden)]
 #[must_use]
 pub fn is_hdr(bytes: &[u8]) -> bool {
     const PQ: u8 = 16;

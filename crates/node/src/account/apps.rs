@@ -21,7 +21,6 @@ pub(crate) const MAX_FIELD: usize = 2_000;
 
 /// A request about apps or tokens was refused.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum AppError {
     /// An error code of RFC 6749, and its description.
     #[error("{1}")]
@@ -49,7 +48,6 @@ pub(crate) fn invalid(why: &'static str) -> AppError {
 
 /// The settings of the Mastodon API.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ServerSettings {
     /// Whether it is switched on. `run --mastodon-port` starts it regardless.
     pub enabled: bool,
@@ -60,7 +58,6 @@ pub struct ServerSettings {
 
 /// What the running node has made of the settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Listener {
     /// Its address on this computer, while it listens.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -72,7 +69,6 @@ pub struct Listener {
 
 /// The state of the Mastodon API.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ServerView {
     /// Its settings.
     #[serde(flatten)]
@@ -145,7 +141,6 @@ pub struct OAuthParams {
 /// The user's answer to an app.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Consent {
     /// Whether the app may sign in.
     pub approve: bool,
@@ -171,7 +166,6 @@ pub struct Authorization {
 }
 
 /// Where the browser goes once the user has answered.
-#[non_exhaustive]
 pub enum Outcome {
     /// Back to the app.
     Redirect(String),

@@ -14,7 +14,6 @@ mod origin;
 mod pending;
 pub mod phrases;
 pub(crate) mod problems;
-#[doc(hidden)]
 pub mod retire;
 mod setup_state;
 mod view;
@@ -41,7 +40,6 @@ pub(crate) use origin::put_origin;
 pub use origin::{Origin, origin, way_to_renew};
 pub(crate) use pending::{JOINING, forget, remember};
 pub use pending::{pending, waiting};
-#[doc(hidden)]
 pub use problems::of as problems_of;
 pub(crate) use setup_state::worth_keeping;
 pub use setup_state::{Place, Unfinished, place, unfinished};

@@ -34,7 +34,6 @@ pub(crate) const HOSTS: &str = "host.mirror/";
 /// Something that puts the account at risk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum AccountProblem {
     /// A revocation has ended this device's authorization.
     Revoked,

@@ -21,7 +21,6 @@ const REQUEST: &str = "retire";
 
 /// The data directory was not moved.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RetireError {
     /// The data directory cannot be opened.
     #[error(transparent)]

@@ -225,7 +225,6 @@ impl Node {
     }
 
     /// Restarts the node without its account, for a recovery. Returns where the data directory will be.
-    #[doc(hidden)]
     pub fn retire(&self) -> Result<PathBuf, RetireError> {
         let destination = retire::destination(self.home())?;
         retire::request(self.home())?;

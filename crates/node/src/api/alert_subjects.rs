@@ -12,7 +12,6 @@ use crate::{
 
 impl Snapshot<'_> {
     /// The tag by which push messages name a person or a group. A plain Tox contact has none.
-    #[doc(hidden)]
     pub fn alert_tag(&self, peer: Peer) -> Result<Option<String>, ReadError> {
         let private = self.reader.private()?;
         Ok(match private.resolve(peer)? {

@@ -330,7 +330,6 @@ impl Node {
     }
 
     /// Records the daemon's listener, if it has changed.
-    #[doc(hidden)]
     pub fn report_listener(&self, listener: &Listener) -> Result<(), HomeError> {
         if self
             .home()

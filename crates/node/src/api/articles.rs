@@ -73,7 +73,6 @@ impl Node {
     }
 
     /// Whether a draft is a scheduled post that will be encrypted.
-    #[doc(hidden)]
     pub fn is_draft_for_friends(&self, id: ItemId) -> Result<bool> {
         let draft = drafts::get(self.home().store().read()?.private()?, id)?;
         let post = draft.and_then(|draft| draft.post);
@@ -81,7 +80,6 @@ impl Node {
     }
 
     /// Like [`Composer::catch_up`](super::Composer::catch_up), before a draft is published.
-    #[doc(hidden)]
     pub fn catch_up_for_draft(&self, id: ItemId) -> Result<Option<&'static str>> {
         let has_failed = self.is_draft_for_friends(id)? && !self.own_feed().catch_up_blocking()?;
         Ok(has_failed.then_some(super::NOT_CAUGHT_UP))

@@ -53,7 +53,6 @@ pub struct Calls<'n>(&'n Node);
 
 impl Node {
     /// Voice and video calls.
-    #[doc(hidden)]
     #[must_use]
     pub fn calls(&self) -> Calls<'_> {
         Calls(self)

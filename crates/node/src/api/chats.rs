@@ -55,7 +55,6 @@ impl Node {
 
     /// Follows the members of a group whom the user does not follow yet, and returns them. The follows are quiet,
     /// because a public list would reveal the group.
-    #[doc(hidden)]
     pub fn follow_members(&self, chat: &ChatView) -> Result<Vec<Account>, FollowsError> {
         let snapshot = self.snapshot().map_err(LookupError::from)?;
         let new = snapshot
@@ -153,7 +152,6 @@ impl Snapshot<'_> {
     }
 
     /// The members who have joined a group that the user is in, and whom the user neither follows, mutes nor blocks.
-    #[doc(hidden)]
     pub fn unfollowed_members(&self, chat: &ChatView) -> Result<Vec<Account>, ReadError> {
         let mut all = Vec::new();
         for one in chat

@@ -165,7 +165,6 @@ impl Node {
 
     /// Whether a post with this audience and relation would be encrypted, and if so, whether the friend list
     /// decides who reads it.
-    #[doc(hidden)]
     pub fn encrypts_for_audience(
         &self,
         audience: Option<&str>,
@@ -225,14 +224,12 @@ impl<'n> Composer<'n> {
     }
 
     /// Whether the post will be in the user's public feed, and neither encrypted nor in a community.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_for_feed(&self) -> bool {
         self.readers.is_none() && self.community.is_none()
     }
 
     /// Whether the friend list decides who reads it. A response to a friend's post goes only to that friend.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_for_audience(&self) -> bool {
         self.readers
@@ -241,7 +238,6 @@ impl<'n> Composer<'n> {
 
     /// In a running node, catches up with the user's other devices before an encrypted post, as publishing would.
     /// Returns a warning if none was within reach, and refuses the post if their changes are known but missing.
-    #[doc(hidden)]
     pub fn catch_up(&mut self) -> Result<Option<&'static str>, PublishError> {
         if self.readers.is_none() || std::mem::replace(&mut self.has_asked, true) {
             return Ok(None);
@@ -251,7 +247,6 @@ impl<'n> Composer<'n> {
     }
 
     /// Says that the caller has just [caught up](super::OwnFeed::catch_up), or the user sends it anyway.
-    #[doc(hidden)]
     pub fn skip_catching_up(&mut self) {
         self.has_asked = true;
     }
@@ -310,7 +305,6 @@ impl<'n> Composer<'n> {
     }
 
     /// Publishes a new event.
-    #[doc(hidden)]
     pub fn publish_event(
         mut self,
         new: EventChange,
@@ -335,7 +329,6 @@ impl<'n> Composer<'n> {
     }
 
     /// Shows the whole text literally, for apps whose users do not write Markdown.
-    #[doc(hidden)]
     pub fn use_plain_text(&mut self) {
         self.syntax = Syntax::Plain;
     }

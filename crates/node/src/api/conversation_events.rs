@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use super::Snapshot;
-use crate::{messages::conversation, reading::read::ReadError};
+use crate::reading::read::ReadError;
 
 /// What has happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -55,7 +55,6 @@ fn serialize_date<S: Serializer>(date: &Millis, serializer: S) -> Result<S::Ok, 
 
 impl Snapshot<'_> {
     /// A conversation's events from a date on, oldest first.
-    #[doc(hidden)]
     pub fn conversation_events(
         &self,
         peer: Peer,

@@ -26,7 +26,6 @@ const MAX_DRAFT: usize = 8 * MAX_TEXT;
 
 /// A change to a message that everyone in its conversation sees.
 #[derive(Clone)]
-#[non_exhaustive]
 pub enum MessageChange {
     /// Replaces the user's reaction with an emoji, or removes it if that is empty.
     React(String),
@@ -39,7 +38,6 @@ pub enum MessageChange {
 /// New settings of a conversation. `None` keeps one as it is.
 #[derive(Clone, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ConversationChange {
     /// Whether it causes no notifications, on all of the user's devices.
     pub muted: Option<bool>,
@@ -67,7 +65,6 @@ fn find(private: Private<'_>, peer: Peer, id: MessageId) -> Result<StoredMessage
 impl Node {
     /// Stores a message, which the daemon delivers. This adds or accepts the contact if necessary. It may answer another
     /// message, or be the caption of the album that was just sent.
-    #[doc(hidden)]
     pub fn send_text(
         &self,
         to: Addressee,
@@ -119,7 +116,6 @@ impl Node {
     }
 
     /// Sends a copy of a message, without its author. A file loses its metadata, and gets a new key.
-    #[doc(hidden)]
     pub fn forward_message(
         &self,
         from: Peer,

@@ -69,7 +69,6 @@ pub trait Daemon: Send + Sync + 'static {
     fn find(&self, _account: Account, _locations: Vec<String>) {}
 
     /// Fetches the replies to a post that its author's mailbox may lack. This method blocks for at most `wait`, and the fetch goes on.
-    #[doc(hidden)]
     fn sync_thread(&self, _account: Account, _post: ItemId, _wait: Duration) {}
 
     /// Dials those addresses of an invite link that are safe to dial.
@@ -115,7 +114,6 @@ pub trait Daemon: Send + Sync + 'static {
     fn request_demo_reply(&self, _account: Account, _post: ItemId) {}
 
     /// The link that signs in to a demo account's app, on this computer.
-    #[doc(hidden)]
     fn demo_link(&self) -> Option<String> {
         None
     }
@@ -206,7 +204,6 @@ pub trait Daemon: Send + Sync + 'static {
     }
 
     /// The adapter for Bluesky, Mastodon and Nostr.
-    #[doc(hidden)]
     fn social(&self) -> Option<&dyn Social> {
         None
     }
@@ -240,7 +237,6 @@ pub trait Daemon: Send + Sync + 'static {
 
     /// The same for a daemon without threads, which cannot block. Once the future has been polled, the
     /// request is sent even if it is dropped.
-    #[doc(hidden)]
     fn host_request(&self, call: HostCall) -> BoxFuture<'_, Result<serde_json::Value, HostError>> {
         Box::pin(async { self.host_call(call) })
     }

@@ -21,7 +21,6 @@ use crate::{
 
 /// An item with its extensions.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PostDetails {
     /// The item.
     #[serde(flatten)]
@@ -61,7 +60,6 @@ pub struct PostDetails {
 
 /// The author of an item.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Author {
     /// The account.
     pub account: Account,
@@ -77,7 +75,6 @@ pub struct Author {
 
 /// The numbers of responses to an item.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Counts {
     /// Direct replies.
     pub replies: u64,
@@ -89,7 +86,6 @@ pub struct Counts {
 
 /// The user's reactions to an item.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct OwnReactions {
     /// The ID of their like. Delete that item to undo it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -209,7 +205,6 @@ impl Snapshot<'_> {
     }
 
     /// The same for the [upcoming events](Self::upcoming_events).
-    #[doc(hidden)]
     pub fn upcoming_event_details(&self) -> Result<Vec<PostDetails>, ReadError> {
         let all = self.upcoming_events()?;
         all.iter()

@@ -38,7 +38,6 @@ pub struct Directory<'n>(&'n Node);
 
 impl Node {
     /// The directories of the user's mirrors.
-    #[doc(hidden)]
     #[must_use]
     pub fn directory(&self) -> Directory<'_> {
         Directory(self)

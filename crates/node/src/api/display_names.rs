@@ -92,7 +92,6 @@ fn folded_name(name: &str) -> String {
 
 impl Snapshot<'_> {
     /// The names to search: of follows, then of the user, then of strangers.
-    #[doc(hidden)]
     pub fn known_names(&self, among: Among) -> Result<Vec<KnownName>, ReadError> {
         let strangers = match among {
             Among::Follows => 0,
@@ -103,7 +102,6 @@ impl Snapshot<'_> {
 
     /// Whether a name alone identifies an account: the user's own, a follow, a friend or a fellow member
     /// of a group, whose name nobody else has. A name that could imitate another never does.
-    #[doc(hidden)]
     pub fn is_known_by_name(&self, account: Account, name: &str) -> Result<bool, ReadError> {
         let is_chosen = match self.reader.follow(account)? {
             Some(follow) => {
@@ -119,7 +117,6 @@ impl Snapshot<'_> {
     }
 
     /// Those among everyone that pass a test.
-    #[doc(hidden)]
     pub fn known_names_where(
         &self,
         matches: impl Fn(&KnownName) -> bool,

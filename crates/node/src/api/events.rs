@@ -97,7 +97,6 @@ pub struct Guest {
     pub date: String,
 }
 
-#[doc(hidden)]
 impl Node {
     /// Changes one of the user's events, for a caller that has just caught up or whose user sends it anyway.
     pub fn edit_event(&self, id: ItemId, change: EventChange) -> Result<Posted, EventError> {
@@ -227,7 +226,6 @@ impl Node {
     }
 }
 
-#[doc(hidden)]
 impl Snapshot<'_> {
     /// The event of a post.
     pub fn event(&self, organizer: Account, item: &Item) -> Result<Option<EventView>, ReadError> {

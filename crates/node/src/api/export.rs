@@ -8,7 +8,6 @@ use crate::{
 
 /// A folder cannot be kept up to date.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum KeepError {
     /// The node may run in any working directory.
     #[error("the folder must be an absolute path")]

@@ -82,7 +82,6 @@ impl Node {
     }
 
     /// Renames a list, also in the feeds that have it as a source.
-    #[doc(hidden)]
     pub fn rename_list(&self, old: &str, new: &str) -> Result<(), FeedError> {
         self.home().store().write(|writer| {
             lists::change(writer, |all| {

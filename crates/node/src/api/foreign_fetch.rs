@@ -12,14 +12,12 @@ use crate::{
 
 impl Node {
     /// Fetches what is missing of a post's thread, here and on other networks. After `wait` it returns, and the fetch goes on.
-    #[doc(hidden)]
     pub fn fetch_replies(self: &Arc<Self>, account: Account, post: ItemId, wait: Duration) {
         self.fetch_native_replies(account, post, wait);
         self.fetch_foreign(account, Some(post), wait);
     }
 
     /// The same without other networks.
-    #[doc(hidden)]
     pub fn fetch_native_replies(&self, account: Account, post: ItemId, wait: Duration) {
         if Network::of(account).is_none()
             && let Ok((author, root)) = self

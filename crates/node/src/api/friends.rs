@@ -170,7 +170,6 @@ impl Snapshot<'_> {
     }
 
     /// The number of friends, without requests.
-    #[doc(hidden)]
     pub fn friend_count(&self) -> Result<usize, ReadError> {
         let states = roster::Roster::load(self.reader.private()?, self.own)?
             .accounts()
@@ -192,13 +191,11 @@ impl Snapshot<'_> {
 
     /// Whether the user has added an account as a friend. A snapshot without private data says no, so that
     /// it does not reveal the friend list.
-    #[doc(hidden)]
     pub fn is_friend(&self, account: Account) -> Result<bool, ReadError> {
         Ok(self.shows_private && self.reader.private()?.is_added_friend(account)?)
     }
 
     /// Whether a thread of so many replies is shown whole, because a friend has started it.
-    #[doc(hidden)]
     pub fn shows_all_replies(&self, author: Account, replies: usize) -> Result<bool, ReadError> {
         const MAX_UNFOLDED: usize = 100;
         Ok(replies <= MAX_UNFOLDED && self.is_friend(author)?)

@@ -23,7 +23,6 @@ use crate::{
 
 /// What waits to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HeldView {
     /// Whether new posts or group messages wait until the node has caught up.
     pub paused: bool,
@@ -34,7 +33,6 @@ pub struct HeldView {
 
 /// Something that is not sent until the user says so.
 #[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HeldItem {
     /// Its ID in this list.
     pub id: String,
@@ -53,7 +51,6 @@ ourspace_store::redacted_debug!(HeldItem);
 
 /// A review failed, and changed nothing.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum HeldError {
     /// No held item has the ID.
     #[error("no such item is waiting; see `ourspace held`")]

@@ -328,7 +328,6 @@ impl Node {
     }
 
     /// On a mirror: the URL of the browser app that it offers.
-    #[doc(hidden)]
     #[must_use]
     pub fn browser_app(&self) -> Option<String> {
         self.host_call::<NodeAddresses>(HostCall::Addresses)

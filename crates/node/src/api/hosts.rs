@@ -33,7 +33,6 @@ pub struct Hosts<'n>(&'n Node);
 
 impl Node {
     /// The mirrors that this device uses.
-    #[doc(hidden)]
     #[must_use]
     pub fn hosts(&self) -> Hosts<'_> {
         Hosts(self)

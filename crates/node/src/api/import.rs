@@ -39,7 +39,6 @@ pub struct Imported {
 
 /// The result of [`Node::import`].
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ReviewedImport {
     /// The counts and warnings.
     #[serde(flatten)]

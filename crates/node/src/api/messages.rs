@@ -15,8 +15,8 @@ use super::{FollowTarget, Node, Snapshot, Wake};
 use crate::messages::requests;
 use crate::{
     messages::{
-        ChatError, ChatState, ChatStatus, ContactView, Inputs, MessageError, MessageId,
-        MessageView, OpenFile, contacts,
+        ChatState, ChatStatus, ContactView, Inputs, MessageError, MessageId, MessageView, OpenFile,
+        contacts,
         conversation::{self, Conversation},
         files, service, view,
     },
@@ -33,7 +33,6 @@ pub struct Addressee {
 
 /// How a file is sent.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct FileOptions {
     /// Keeps the metadata of a photo or a video.
     pub original: bool,
@@ -44,7 +43,6 @@ pub struct FileOptions {
     /// Any number that the other files of its album have too.
     pub album: Option<u32>,
     /// The length and loudness of a voice note.
-    #[doc(hidden)]
     pub waveform: Option<ourspace_e2ee::details::Waveform>,
 }
 
@@ -95,7 +93,6 @@ impl Node {
     }
 
     /// The same as a future that blocks.
-    #[doc(hidden)]
     pub async fn serve_messages(
         &self,
         inputs: Inputs,
@@ -355,7 +352,6 @@ impl Snapshot<'_> {
     }
 
     /// Like [`messages`](Self::messages), but only those with a file.
-    #[doc(hidden)]
     pub fn shared_files(
         &self,
         peer: Peer,

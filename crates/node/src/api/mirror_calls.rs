@@ -113,7 +113,6 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError`] if the store cannot be read.
-    #[doc(hidden)]
     pub fn serve_watches(&self, watches: &[Vec<Watch>]) -> Result<Vec<Option<Vec<u8>>>> {
         let replies = calls::changed(self.home(), watches)?.into_iter();
         Ok(replies

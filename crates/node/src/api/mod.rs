@@ -85,7 +85,6 @@ mod views;
 pub(crate) mod website;
 mod website_urls;
 
-#[doc(hidden)]
 pub use self::{
     calls::{CallRequest, Calls},
     communities::Communities,
@@ -98,28 +97,22 @@ pub use self::{
     phone_link::{PhoneLink, PhoneLinkView, join_by_link},
 };
 pub use crate::identity::vault::VaultState;
-#[doc(hidden)]
 pub use crate::people::events::EventError;
 pub use composer::{Composer, PostOptions};
-#[doc(hidden)]
 pub use conversation_events::{ConversationEvent, Occurrence};
 pub use conversations::{ConversationChange, MessageChange};
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use details::{
     Author, Counts, NotificationDetails, OwnReactions, PostDetails, ReplyDetails, ThreadDetails,
 };
-#[doc(hidden)]
 pub use directory::Directory;
-#[doc(hidden)]
 pub use display_names::NameQuery;
 pub use display_names::{Among, DisplayNameError};
-#[doc(hidden)]
 pub use events::{EventView, Guest, GuestCounts};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use held::{HeldError, HeldItem, HeldItems, HeldView};
 pub use import::{Imported, ReviewedImport};
-#[doc(hidden)]
 pub use invitations::{
     InvitationError, InvitationState, InvitationView, Invitations, LinkOptions, LinkRequest,
     NewInvitation, OpenLink,
@@ -130,14 +123,12 @@ pub use mute_rules::{MuteKind, MuteRule};
 pub use names::{ClaimError, NamedInvite, NamedProfile};
 pub use node::Node;
 pub use notifications::Notification;
-#[doc(hidden)]
 pub use numeric_ids::{Authors, Entity, IdRange, Unnumbered};
 pub use options::{Preferences, PreferencesChange};
 pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
-#[doc(hidden)]
 pub use own_feed::{NOT_CAUGHT_UP, Otherwise, OwnFeed};
 pub use payment_notices::NotedPayment;
 pub use podcast::PodcastFiles;

@@ -11,7 +11,6 @@ use crate::reading::read::ReadError;
 /// A mute.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct MuteRule {
     /// What `what` is.
     pub kind: MuteKind,
@@ -26,7 +25,6 @@ pub struct MuteRule {
 /// What a mute hides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum MuteKind {
     /// An account's posts.
     Account,

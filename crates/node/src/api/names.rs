@@ -125,7 +125,6 @@ impl Names<'_> {
 
 impl Node {
     /// The lookups of names.
-    #[doc(hidden)]
     #[must_use]
     pub fn names(&self) -> Names<'_> {
         Names(self)

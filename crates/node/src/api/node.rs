@@ -178,7 +178,6 @@ impl Node {
     }
 
     /// Like [`refresh_clients`](Self::refresh_clients), except for the page with this position.
-    #[doc(hidden)]
     pub fn refresh_other_clients(&self, position: &mut String) {
         if let Some(events) = self.daemon.events() {
             events.tell_others(NodeEvent::Notices(self.account), position);

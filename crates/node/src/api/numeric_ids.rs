@@ -15,7 +15,6 @@ use crate::reading::read::ReadError;
 
 /// Something that has a numeric ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Entity {
     /// A post.
     Post(Account, ItemId),
@@ -53,7 +52,6 @@ pub struct IdRange {
 
 /// Whose posts a timeline has.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Authors<'a> {
     /// The user and their follows.
     Home,
@@ -72,7 +70,6 @@ impl Entity {
     }
 }
 
-#[doc(hidden)]
 impl Node {
     /// Numbers a batch of new posts, and returns whether there were any. It only reads otherwise.
     pub fn number_posts(&self) -> Result<bool, ReadError> {
@@ -119,7 +116,6 @@ impl Node {
     }
 }
 
-#[doc(hidden)]
 impl Snapshot<'_> {
     pub fn numeric_id(&self, entity: &Entity) -> Result<Option<i64>, ReadError> {
         Ok(self.reader.private()?.numeric_id(&entity.key())?)

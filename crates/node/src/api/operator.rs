@@ -44,7 +44,6 @@ pub struct Operator<'n>(&'n Node);
 
 impl Node {
     /// Administers this mirror, or the one that the user operates.
-    #[doc(hidden)]
     pub fn operator(&self) -> Result<Operator<'_>> {
         Operator(self).remote().map(|_| Operator(self))
     }

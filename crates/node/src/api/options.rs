@@ -11,7 +11,6 @@ use crate::{identity::IdentityError, publishing::publish::PublishError, reading:
 
 /// The preferences of this device.
 #[derive(Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Preferences {
     /// The language of the app; empty for the browser's.
     pub language: String,
@@ -24,7 +23,6 @@ pub struct Preferences {
 /// New [`Preferences`]. Omitted ones are unchanged.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct PreferencesChange {
     /// `ar`, `de`, `en` or `es`; empty for the browser's.
     pub language: Option<String>,

@@ -36,7 +36,6 @@ pub const NOT_CAUGHT_UP: &str = "this device could not check with your mirror or
 
 /// What happens to a post if this device has not caught up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Otherwise {
     /// It waits.
     Hold,
@@ -57,7 +56,6 @@ struct Plan {
 
 impl Node {
     /// The user's feed, as their other devices have changed it.
-    #[doc(hidden)]
     #[must_use]
     pub fn own_feed(&self) -> OwnFeed<'_> {
         OwnFeed(self)

@@ -54,7 +54,6 @@ impl Node {
     }
 
     /// Whether the recipient was to be notified, but will not be because another address has paid.
-    #[doc(hidden)]
     pub fn is_notice_withheld(&self, payment: &Payment) -> Result<bool, PayError> {
         let key = format!("{PENDING}{}", payment.id);
         let pending: Option<Pending> = self.home().store().read()?.setting(&key)?;
@@ -146,7 +145,6 @@ impl Node {
 
 /// A payment with its sender's note.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct NotedPayment {
     /// The payment.
     #[serde(flatten)]

@@ -31,7 +31,6 @@ pub struct Payments<'n>(&'n Node);
 
 impl Node {
     /// The steps of a payment that wait for a chain.
-    #[doc(hidden)]
     #[must_use]
     pub fn payments(&self) -> Payments<'_> {
         Payments(self)

@@ -50,7 +50,6 @@ impl Snapshot<'_> {
     }
 
     /// Whether an account's feed is stored only to receive its messages.
-    #[doc(hidden)]
     pub fn is_internal_follow(&self, account: Account) -> Result<bool, ReadError> {
         let Some(follow) = self.reader.follow(account)? else {
             return Ok(false);
@@ -67,7 +66,6 @@ impl Snapshot<'_> {
     }
 
     /// One page of the follows, latest first, and the number of the next.
-    #[doc(hidden)]
     pub fn follows_page(&self, page: usize) -> Result<(Vec<Follow>, Option<usize>), ReadError> {
         const SIZE: usize = 200;
         let mut follows = self

@@ -65,7 +65,6 @@ impl Node {
     }
 
     /// Also sends alerts to a browser, given the JSON of its `PushSubscription`. A fifth replaces the oldest.
-    #[doc(hidden)]
     pub fn add_push_subscription(&self, json: &str) -> Result<(), HostError> {
         self.require_mirror(false)?;
         let new = web_push::parse(self.home(), json)?;
@@ -77,7 +76,6 @@ impl Node {
     }
 
     /// Stops the alerts to the browser with an ID.
-    #[doc(hidden)]
     pub fn remove_push_subscription(&self, id: &str) -> Result<(), HostError> {
         if self.phone_alerts()?.browsers.iter().all(|one| one.id != id) {
             return Err(HostError::Other(

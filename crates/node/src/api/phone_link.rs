@@ -49,7 +49,6 @@ struct Pending {
 
 /// The state of linking a phone.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PhoneLinkView {
     /// The URL to open on the phone.
     pub link: String,
@@ -83,7 +82,6 @@ pub struct PhoneLink<'n>(&'n Node);
 
 impl Node {
     /// Links a phone to this account.
-    #[doc(hidden)]
     #[must_use]
     pub fn phone_link(&self) -> PhoneLink<'_> {
         PhoneLink(self)

@@ -27,7 +27,6 @@ impl Node {
     }
 
     /// Saves the phrases one at a time.
-    #[doc(hidden)]
     #[must_use]
     pub fn phrase_steps(&self) -> PhraseSteps<'_> {
         PhraseSteps(self)
@@ -40,7 +39,6 @@ impl Node {
     }
 
     /// In the browser app, where no password protects the account key, erases it once the phrases are written down.
-    #[doc(hidden)]
     pub fn erase_unprotected_key(&self) -> Result<(), HomeError> {
         let path = self.home().keystore_path();
         if IN_BROWSER && path.exists() && !self.has_pending_phrases()? {
@@ -51,7 +49,6 @@ impl Node {
 }
 
 /// The handle from [`Node::phrase_steps`]. The recovery phrase comes first, and the successor phrase can wait.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct PhraseSteps<'n>(&'n Node);
 

@@ -16,7 +16,6 @@ use crate::{
     publishing::{
         compose::{self, Draft, Edit, EditOptions, Posted, ProfileEdit, Relation, Syntax},
         publish::{PublishError, Published},
-        reply_policy::ReplyPolicy,
         site::KeptExport,
     },
     reading::read::ReadError,
@@ -115,7 +114,6 @@ impl Node {
     }
 
     /// Whether an edit of one of the user's items is encrypted for the friend list as this device knows it.
-    #[doc(hidden)]
     pub fn is_edit_for_audience(&self, id: ItemId) -> Result<bool, PublishError> {
         let own = self.account();
         let item = self.home().store().read()?.private()?.item((own, id))?;
@@ -123,14 +121,12 @@ impl Node {
     }
 
     /// Like [`Composer::catch_up`](super::Composer::catch_up), before an edit.
-    #[doc(hidden)]
     pub fn catch_up_for_edit(&self, id: ItemId) -> Result<Option<&'static str>, PublishError> {
         let has_failed = self.is_edit_for_audience(id)? && !self.own_feed().catch_up_blocking()?;
         Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
     }
 
     /// Like [`edit`](Self::edit), for a caller that has just caught up, or whose user sends it anyway.
-    #[doc(hidden)]
     pub fn publish_edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
         self.apply_edit(id, edit, EditOptions::default())
     }

@@ -21,7 +21,6 @@ impl Node {
     }
 
     /// The names behind [`AccountProblem::WaitingMessages`].
-    #[doc(hidden)]
     pub fn waiting_senders(&self) -> Result<Vec<String>, IdentityError> {
         Ok(waiting::senders(self.home(), self.account(), self.now())?)
     }

@@ -9,7 +9,6 @@ use crate::blog::website::WebsiteError;
 
 /// The state of the public web server.
 #[derive(Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PublicServerView {
     /// Whether it starts with the node.
     pub enabled: bool,

@@ -39,7 +39,6 @@ const MAX_LISTED: usize = 500;
 
 /// A vote was not published.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum VoteError {
     /// See [`PollError`].
     #[error(transparent)]
@@ -54,7 +53,6 @@ pub enum VoteError {
 
 /// The accounts that are known to have reacted to a post, newest first.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Reactors {
     /// Those who liked it.
     pub likes: Vec<Reactor>,
@@ -66,7 +64,6 @@ pub struct Reactors {
 
 /// An account and its reaction.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Reactor {
     /// The account.
     pub account: Account,

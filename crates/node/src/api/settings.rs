@@ -40,22 +40,16 @@ pub const DEMO_ACCOUNTS: Setting<Vec<Account>> =
     Setting(crate::publishing::mailbox::DEMO_SETTING, PhantomData);
 
 /// The reading positions of Mastodon apps: an ID, a version and a time for each timeline.
-#[doc(hidden)]
 pub const MARKERS: Setting<BTreeMap<String, (i64, u64, u64)>> =
     Setting("apps.markers", PhantomData);
 /// The lists that Mastodon apps have made, which they see even without members.
-#[doc(hidden)]
 pub const APP_LISTS: Setting<BTreeSet<String>> = Setting("apps.lists", PhantomData);
 /// The filters that Mastodon apps have made, by title: when each ends, and its muted words.
-#[doc(hidden)]
 pub const APP_FILTERS: Setting<BTreeMap<String, AppFilter>> = Setting("apps.filters", PhantomData);
-#[doc(hidden)]
 pub type AppFilter = (Option<u64>, BTreeSet<String>);
 /// The IDs of messages that a Mastodon app sent as one status. The last one stands for the status.
-#[doc(hidden)]
 pub const MESSAGE_PARTS: Setting<Vec<Vec<String>>> = Setting("apps.message_parts", PhantomData);
 /// The ID up to which Mastodon apps have cleared notifications, and the later ones that they have dismissed.
-#[doc(hidden)]
 pub const DISMISSED: Setting<(i64, Vec<i64>)> = Setting("apps.dismissed", PhantomData);
 /// The secret from which the web app derives its sign-in link and cookie.
 const APP_KEY: &str = "web.key";

@@ -15,7 +15,6 @@ const MAX_ACCOUNTS: usize = 1_000;
 
 /// The user's choices for the timeline.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct TimelineOptions {
     /// The followed hashtags, in lower case and without `#`.
     pub hashtags: BTreeSet<String>,

@@ -229,7 +229,6 @@ impl Snapshot<'_> {
     }
 
     /// Whether an account is followed quietly, so that replies to it come only from the user's other follows and mirrors.
-    #[doc(hidden)]
     pub fn may_lack_replies(&self, account: Account) -> Result<bool, ReadError> {
         let modes = self.reader.follow_modes()?;
         Ok(Network::of(account).is_none()
@@ -239,7 +238,6 @@ impl Snapshot<'_> {
     }
 
     /// Whether a thread has more replies than [`Snapshot::thread`] returns.
-    #[doc(hidden)]
     pub fn is_thread_truncated(&self, root: &Target) -> Result<bool, ReadError> {
         match *root {
             Target::Item(account, id) => notices::is_truncated(&self.reader, (account, id)),

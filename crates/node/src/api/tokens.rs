@@ -71,7 +71,6 @@ ourspace_store::redacted_debug!(Token);
 
 /// An API token or an authorized app, without its hash.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct TokenView {
     /// Its ID.
     pub id: String,

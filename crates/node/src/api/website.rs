@@ -217,7 +217,6 @@ pub struct WebLinks {
 
 impl WebLinks {
     /// An invite link or an invitation within the URL of the Follow page, or as it is without a website.
-    #[doc(hidden)]
     #[must_use]
     pub fn invite(&self, link: &str) -> String {
         self.website
@@ -226,7 +225,6 @@ impl WebLinks {
     }
 
     /// The link to copy for a public post. With its fragment, it works in the app without the web host.
-    #[doc(hidden)]
     #[must_use]
     pub fn share(&self, author: Account, item: &Item) -> String {
         let link = Target::Item(author, item.id);

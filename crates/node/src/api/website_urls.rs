@@ -50,7 +50,6 @@ impl Node {
 
     /// Adds the `ourspace:` link to the URL of a stored article, and leaves any other text as it is. A profile can
     /// claim any website, so this is not for payments.
-    #[doc(hidden)]
     pub fn complete_url(&self, text: &str) -> Result<String, ReadError> {
         let Some((url, handle, path)) = split(text).filter(|_| !text.contains("#ourspace:")) else {
             return Ok(text.to_owned());

@@ -17,7 +17,7 @@ use crate::{
         alert_queue::{self, Queued, Step},
         alerts::Destination,
         backup_files::Backups,
-        feeds, quota, user,
+        quota, user,
     },
     sync::mirror,
 };

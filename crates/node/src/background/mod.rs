@@ -34,7 +34,6 @@ const DEBOUNCE: Duration = Duration::from_millis(500);
 
 /// A background check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum BackgroundCheck {
     /// Tracks pending payments and checks received tips. It signs nothing, and calls no RPC endpoint
     /// before the user has used a payment feature.

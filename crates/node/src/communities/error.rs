@@ -14,7 +14,6 @@ use crate::{
 
 /// Something about a community was refused. Nothing has changed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum CommunityError {
     #[error("you are in no such community; see `ourspace community list`")]
     NotFound,

@@ -78,7 +78,6 @@ ourspace_store::redacted_debug!(ChatEntry);
 
 /// A community that the user is in.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct CommunityView {
     /// Its ID.
     pub id: Peer,
@@ -150,7 +149,6 @@ impl CommunityView {
 
 /// A listed member of a community.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct CommunityMember {
     /// Their account.
     pub account: Account,
@@ -162,7 +160,6 @@ pub struct CommunityMember {
 
 /// The community that an item is in.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct InCommunity {
     /// Its ID.
     pub id: Peer,

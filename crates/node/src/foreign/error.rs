@@ -12,7 +12,6 @@ pub(crate) type Result<T, E = ForeignError> = std::result::Result<T, E>;
 
 /// An operation on another network failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ForeignError {
     /// It needs an account there.
     #[error("no {0} account is connected; connect one in Settings, or run `ourspace connect {key}`", key = .0.key())]

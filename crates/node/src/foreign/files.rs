@@ -23,7 +23,6 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// A media file of another network.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum RemoteFile {
     /// The file, and the extension that fits its content.
     Ready(File, &'static str),

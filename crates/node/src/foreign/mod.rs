@@ -20,7 +20,6 @@ pub(crate) mod ingest;
 pub(crate) mod mutes;
 pub(crate) mod outbox;
 pub(crate) mod people;
-#[doc(hidden)]
 pub mod plain_text;
 pub(crate) mod plan;
 pub(crate) mod poll;

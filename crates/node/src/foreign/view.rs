@@ -14,7 +14,6 @@ use super::{error::Result, plan::Part};
 /// What the user gives to connect an account.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ConnectRequest {
     /// The Bluesky handle, or the Mastodon handle or server.
     pub handle: String,
@@ -37,7 +36,6 @@ pub struct ConnectRequest {
 
 /// A Nostr key that this device has used.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct NostrKey {
     /// The public key.
     pub npub: String,
@@ -50,7 +48,6 @@ ourspace_store::redacted_debug!(ConnectRequest, NostrKey);
 
 /// The state of all other networks.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Connections {
     /// The connected accounts.
     pub connections: Vec<ConnectionView>,
@@ -70,7 +67,6 @@ pub struct Connections {
 /// What a Nostr account replaces as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum ListKind {
     /// The profile.
     Profile = 0,
@@ -80,7 +76,6 @@ pub enum ListKind {
 
 /// A version of the Nostr follow list or profile.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ListVersion {
     /// The event's ID.
     pub id: String,
@@ -98,7 +93,6 @@ pub struct ListVersion {
 
 /// One of the user's relays that fails or is skipped.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct RelayView {
     /// Its URL.
     pub url: String,
@@ -109,7 +103,6 @@ pub struct RelayView {
 
 /// What a network would get of a post.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct CopyPreview {
     /// The network.
     pub network: Network,
@@ -124,7 +117,6 @@ pub struct CopyPreview {
 
 /// One post of a copy.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PartPreview {
     /// Its text as readers see it.
     pub text: String,
@@ -163,7 +155,6 @@ impl CopyPreview {
 
 /// A connected account.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ConnectionView {
     /// Its network.
     pub network: Network,
@@ -196,7 +187,6 @@ pub struct ConnectionView {
 /// How far a copy has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum CopyState {
     /// It, its edit or its deletion is queued.
     Pending,
@@ -208,7 +198,6 @@ pub enum CopyState {
 
 /// One of the user's items on another network.
 #[derive(Clone, Debug, Hash, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct CopyView {
     /// The network.
     pub network: Network,
@@ -230,7 +219,6 @@ pub struct CopyView {
 
 /// A person on another network.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PersonView {
     /// Their network.
     pub network: Network,

@@ -79,7 +79,6 @@ impl Changes {
     }
 
     /// Notes that a peer mirrors these accounts. Its connection or subscription is reported separately.
-    #[doc(hidden)]
     pub fn note_provider(&self, accounts: &[Account]) {
         self.new_providers
             .lock()
@@ -227,7 +226,6 @@ impl Watcher {
     }
 
     /// Sleeps through commits that only send or receive messages.
-    #[doc(hidden)]
     #[must_use]
     pub fn ignoring_messages(self) -> Self {
         Self {
@@ -237,7 +235,6 @@ impl Watcher {
     }
 
     /// Sets whether it sleeps through all messages and other people's changes, as a service does that is off.
-    #[doc(hidden)]
     pub fn set_dormant(&mut self, is_dormant: bool) {
         self.scope = if is_dormant {
             ChangeScope::Any

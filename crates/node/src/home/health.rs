@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// A background service. Why it failed is only logged, because a panic message can quote private
 /// data.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ServiceHealth {
     /// The service's name, such as `sync`.
     pub name: String,
@@ -23,7 +22,6 @@ pub struct ServiceHealth {
 /// Whether a service runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum ServiceState {
     /// It works, or has nothing to do.
     #[default]

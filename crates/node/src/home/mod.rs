@@ -148,7 +148,6 @@ impl Home {
     ///
     /// # Errors
     /// [`StoreError`].
-    #[doc(hidden)]
     pub fn is_copy(&self) -> Result<bool, StoreError> {
         Ok(self.pause()? == Some(Reason::Copied))
     }
@@ -241,7 +240,6 @@ impl Home {
     }
 
     /// How long it has been open.
-    #[doc(hidden)]
     #[must_use]
     pub fn uptime(&self) -> Duration {
         self.opened.elapsed()

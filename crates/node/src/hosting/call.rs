@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// A request to the daemon. Each names the type of its JSON response.
 #[derive(Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum HostCall {
     /// Returns [`NodeAddresses`].
     Addresses,
@@ -32,13 +31,10 @@ pub enum HostCall {
         private: bool,
     },
     /// Returns [`HttpsCheck`](super::view::HttpsCheck).
-    #[doc(hidden)]
     CheckHttps,
     /// Returns what the TURN server does, as a `Result` of two texts, or null if there is none.
-    #[doc(hidden)]
     CheckTurn,
     /// Posts a Web Push message, and returns a [`PushResponse`] or the cause of the failure, as a `Result`.
-    #[doc(hidden)]
     Push {
         url: String,
         private: bool,
@@ -46,27 +42,21 @@ pub enum HostCall {
         body: Vec<u8>,
     },
     /// Looks for more peers that keep an account's feed, and returns the IDs of those that are connected.
-    #[doc(hidden)]
     Providers(Account),
     /// Returns the peer ID of the mirror at an HTTPS origin.
-    #[doc(hidden)]
     PeerAt(String),
     /// Tells a peer that the mirror subscribes to these accounts, and returns null.
-    #[doc(hidden)]
     Offer(String, Vec<Account>),
     /// Asks the peers within reach for the user's records, and has the node fetch what is new. Returns whether
     /// one of the witnesses has answered, or null if it has not asked.
-    #[doc(hidden)]
     OwnRecords(Witnesses),
     /// Sends an encoded call to a mirror, and returns its reply or null.
-    #[doc(hidden)]
     Call {
         mirror: MirrorAddress,
         request: Blob,
         timeout: Duration,
     },
     /// Returns the small file at a URL that the user has supplied, as a `Blob`.
-    #[doc(hidden)]
     Fetch(String),
 }
 
@@ -111,7 +101,6 @@ impl fmt::Debug for HostCall {
 
 /// Where a node is, and who is connected to it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NodeAddresses {
     /// Its peer ID.
     pub peer: String,
@@ -120,10 +109,8 @@ pub struct NodeAddresses {
     /// The IDs of the connected peers.
     pub connected: Vec<String>,
     /// Whether all its direct connections beyond the local network are WebSockets.
-    #[doc(hidden)]
     #[serde(default)]
     pub websocket_only: bool,
     /// Its HTTPS server.
-    #[doc(hidden)]
     pub https: Option<super::view::HttpsStatus>,
 }

@@ -17,7 +17,6 @@ use crate::{
 
 /// An operation on a mirror or on phone alerts failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum HostError {
     /// Another of the user's devices has announced changes that no node within reach has.
     #[error(
@@ -94,7 +93,6 @@ pub enum HostError {
     #[error("the mirror runs an older version of OurSpace: ask its operator to upgrade it")]
     Outdated,
     /// No mirror of the user offers the browser app.
-    #[doc(hidden)]
     #[error(
         "this needs a mirror that offers the browser app: ask its operator to run it with --app-domain"
     )]
@@ -142,57 +140,46 @@ pub enum HostError {
     )]
     Subscription,
     /// See [`DevicesError`].
-    #[doc(hidden)]
     #[error(transparent)]
     Devices(#[from] DevicesError),
     /// There is no valid code for linking a phone.
-    #[doc(hidden)]
     #[error(
         "the code for linking a phone is incomplete, used or expired: get a new one with `ourspace device link`"
     )]
     LinkCode,
     /// The other device has not authorized this one in time.
-    #[doc(hidden)]
     #[error("the other device has not confirmed the link yet")]
     LinkUnconfirmed,
     /// A phone would reveal the IP address of a Tor-only account.
-    #[doc(hidden)]
     #[error(
         "the browser app cannot use Tor, so a Tor-only account cannot link a phone: see `ourspace phone on --tor`"
     )]
     LinkNeedsTor,
     /// The mirror has an operator, so no link for becoming one is made.
-    #[doc(hidden)]
     #[error(
         "{0} is this mirror's operator; `ourspace host operator --replace` makes a link for another"
     )]
     HasOperator(Account),
     /// A text of the front page is too long.
-    #[doc(hidden)]
     #[error(
         "the front page's name can have at most 160 bytes, its contact 300 and its rules 8,000"
     )]
     FrontPage,
     /// No visitor's request has that ID.
-    #[doc(hidden)]
     #[error("no such request: `ourspace host users` lists those that are open")]
     NoRequest,
     /// The mirror has refused its operator's command, with this text.
-    #[doc(hidden)]
     #[error("{0}")]
     Operation(String),
     /// None of the user's mirrors has a user with the handle.
-    #[doc(hidden)]
     #[error(
         "nobody has the handle @{0} on your mirror: use the URL of their website, or their link"
     )]
     NoHandle(String),
     /// Several of them have one.
-    #[doc(hidden)]
     #[error("@{0} is a different person on each of your mirrors: use the URL of their website")]
     AmbiguousHandle(String),
     /// The URL does not lead to a user's website.
-    #[doc(hidden)]
     #[error("found no OurSpace account at {0}: check the URL and your connection")]
     NoWebsite(String),
 }

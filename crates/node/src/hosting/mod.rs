@@ -22,7 +22,6 @@ mod attachment_files;
 pub(crate) mod attachments;
 pub(crate) mod backup_files;
 pub(crate) mod backup_schedule;
-#[doc(hidden)]
 pub mod bundle;
 mod call;
 pub(crate) mod calls;
@@ -51,26 +50,19 @@ pub(crate) mod web_push;
 
 pub use alerts::ALERT_TEXT;
 pub use call::{HostCall, NodeAddresses};
-#[doc(hidden)]
 pub use call::{MirrorAddress, PushResponse, Witnesses};
-#[doc(hidden)]
 pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
-#[doc(hidden)]
 pub use front_page::{FrontPageChange, JoinAnswer, public_page};
-#[doc(hidden)]
 pub use links::link_preview;
-#[doc(hidden)]
 pub use operator::{OperatorCommand, OperatorLink};
 pub use server::{DEFAULT_QUOTA, init};
-#[doc(hidden)]
 pub use turn::{TurnOptions, TurnServer, TurnView};
 pub use view::{
     AlertsView, FrontPage, HostPairing, HostState, HostView, HostedUser, HostingView, JoinRequest,
     MirrorStatus, NotBackedUp,
 };
-#[doc(hidden)]
 pub use view::{
     BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, MirrorOffer, PageReport,
 };

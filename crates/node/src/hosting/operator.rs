@@ -23,7 +23,6 @@ const LINK_LIFETIME: Millis = 24 * 3_600_000;
 
 /// A link that makes one account the operator of a mirror.
 #[derive(Clone, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct OperatorLink {
     /// The link. Anyone who has it can take over the mirror.
     pub url: String,

@@ -39,7 +39,6 @@ pub struct TurnOptions {
 
 /// A mirror's TURN server.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct TurnView {
     /// Its domain name or address.
     pub name: String,

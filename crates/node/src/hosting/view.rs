@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 
 /// The mirrors that this device uses or, on a mirror, its users.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HostingView {
     /// Whether a mirror has everything, so that this computer can go offline.
     pub safe_to_close: bool,
@@ -26,7 +25,6 @@ pub struct HostingView {
 
 /// A mirror that this device uses, as of its last response.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HostView {
     /// Its peer ID.
     pub id: String,
@@ -77,7 +75,6 @@ pub struct HostView {
 
 /// The mirror of an invitation, which the user can take.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MirrorOffer {
     /// Its domain name, or else its IP address.
     pub name: String,
@@ -110,7 +107,6 @@ pub(crate) fn domain(address: &str) -> Option<String> {
 /// What a mirror does not keep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum NotBackedUp {
     /// Messages, drafts and settings: it keeps no backup of this device.
     Messages,
@@ -131,7 +127,6 @@ impl HostingView {
 
 /// This device's backup on a mirror.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HostBackup {
     /// Whether it is kept up to date. It never is while the vault is off.
     pub enabled: bool,
@@ -154,7 +149,6 @@ pub struct HostBackup {
 /// Why a backup was not updated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum BackupCause {
     /// The transfer broke off, and is repeated soon.
     Interrupted,
@@ -190,7 +184,6 @@ impl fmt::Display for KeptBackup {
 
 /// A mirror-only node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MirrorStatus {
     /// Whether the node is running.
     pub running: bool,
@@ -265,7 +258,6 @@ pub struct HttpsCheck {
 
 /// A visitor's report of a public page.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PageReport {
     /// Its number.
     pub id: u32,
@@ -279,7 +271,6 @@ pub struct PageReport {
 
 /// A user of this mirror.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HostedUser {
     /// Their account.
     pub account: Account,
@@ -311,7 +302,6 @@ pub struct HostedUser {
 
 /// A new pairing code.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct HostPairing {
     /// The code, with the mirror's addresses. It admits one account.
     pub code: String,
@@ -323,7 +313,6 @@ pub struct HostPairing {
 
 /// The state of phone alerts.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct AlertsView {
     /// Whether alerts are on.
     pub enabled: bool,
@@ -341,7 +330,6 @@ pub struct AlertsView {
 
 /// A Web Push subscription.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Browser {
     /// The first 16 hexadecimal digits of the SHA-256 of its endpoint.
     pub id: String,
@@ -352,7 +340,6 @@ pub struct Browser {
 /// The state of a mirror, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum HostState {
     /// It has everything, including a current backup unless `not_backed_up` says otherwise.
     Synced,
@@ -396,7 +383,6 @@ impl fmt::Debug for HostPairing {
 
 /// What a mirror's operator says on its front page. All of it is plain text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct FrontPage {
     /// The mirror's name.
     pub name: String,
@@ -410,7 +396,6 @@ pub struct FrontPage {
 
 /// A visitor's unanswered request to join a mirror. Nothing proves its name.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct JoinRequest {
     /// Its ID.
     pub id: String,

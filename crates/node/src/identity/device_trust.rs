@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use ourspace_e2ee::message::Approval;
 use ourspace_protocol::{account::Account, grant::Grant, heads::Heads, time::Millis};
-use ourspace_store::{CarrierState, Private, StoreError, Writer};
+use ourspace_store::{Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +29,6 @@ type Times = (Millis, Option<Millis>);
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum DeviceApproval {
     /// Not until the user approves it, or the delay is over.
     Pending,

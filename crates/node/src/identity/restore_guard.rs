@@ -39,7 +39,6 @@ pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
 ///
 /// # Errors
 /// As [`is_up_to_date`].
-#[doc(hidden)]
 pub fn resume(home: &Home) -> Result<(), IdentityError> {
     end_pause(home, transitions::user_resumed)
 }

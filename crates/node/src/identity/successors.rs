@@ -32,7 +32,6 @@ const SETTLED: Millis = 30 * 24 * 3_600_000;
 /// The state of a move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum MoveState {
     /// The successor is known.
     Moved,

@@ -20,7 +20,6 @@ const PAYLOAD: &str = "vault.payload";
 /// Whether the recovery phrase brings back friends and preferences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum VaultState {
     /// It does.
     On,

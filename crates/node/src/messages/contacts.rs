@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 
-use super::{MessageError, conversation};
+use super::MessageError;
 use crate::{
     home::Home,
     identity::successors,

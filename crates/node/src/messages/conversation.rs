@@ -2,12 +2,11 @@
 
 use ourspace_e2ee::{
     chat::MessageId,
-    group::GroupId,
     message::{MAX_READ, Shared},
 };
 use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis, tox::Peer};
 use ourspace_store::{Private, StoreError, StoredMessage, Writer};
-use serde::{Deserialize, Serialize, de::IgnoredAny};
+use serde::{Deserialize, Serialize};
 
 const STATE: &str = "chat.conversation/";
 const DRAFT: &str = "chat.draft/";

@@ -83,7 +83,6 @@ impl From<HomeError> for MessageError {
 
 /// A change to a message, a conversation or a group was refused. Nothing was stored.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ChatError {
     /// No such group.
     #[error("no such group; see `ourspace chat list`")]

@@ -57,7 +57,6 @@ pub(crate) mod view;
 mod view_details;
 pub(crate) mod waiting;
 
-#[doc(hidden)]
 pub use call_client::Instruction;
 pub use call_client::{CallAction, CallClient, CallError, CallFrames, CallState, CallView};
 pub use error::{ChatError, MessageError};

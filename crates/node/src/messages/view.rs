@@ -77,7 +77,6 @@ pub struct FileView {
 
 impl FileView {
     /// Whether it travels only over Tox, which the browser app lacks.
-    #[doc(hidden)]
     #[must_use]
     pub fn needs_computer(&self) -> bool {
         ourspace_platform::IN_BROWSER && self.size > SMALL_FILE
@@ -234,7 +233,6 @@ pub struct ContactView {
 
 /// Changes to a contact's account.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct AccountChanges {
     /// Present and true if the account has moved, so that nothing is sent to it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

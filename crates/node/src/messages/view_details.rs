@@ -27,7 +27,6 @@ const MAX_SEARCHED: usize = 100;
 
 /// The optional parts of a message.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MessageExtras {
     /// Whether the user wrote it.
     #[serde(skip)]
@@ -58,7 +57,6 @@ pub struct MessageExtras {
 
 /// How a message is shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MessageDisplay {
     /// The same number on an author's consecutive files, and on the caption after them.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,7 +74,6 @@ pub struct MessageDisplay {
 
 /// A conversation's place in the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Placement {
     /// Whether it comes first.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -91,7 +88,6 @@ pub struct Placement {
 
 /// The message that another one answers.
 #[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Quote {
     /// Its ID.
     pub id: String,
@@ -103,7 +99,6 @@ pub struct Quote {
 
 /// One emoji on a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ReactionView {
     /// The emoji.
     pub emoji: &'static str,
@@ -113,7 +108,6 @@ pub struct ReactionView {
 
 /// The settings and the state of a conversation.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ConversationDetails {
     /// Whether its messages cause no notification and no badge.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

@@ -268,7 +268,6 @@ impl From<Token> for Asset {
 
 impl Payment {
     /// Whether the endpoint has answered when the payment was quoted.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_estimate(&self) -> bool {
         self.quote.estimate != NO_ESTIMATE

@@ -20,7 +20,6 @@ const MAX_ATTEMPTS: usize = 16;
 /// What a new transaction does to a pending payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Replacement {
     /// Sends nothing, to the account itself.
     Cancel,

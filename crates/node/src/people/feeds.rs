@@ -27,7 +27,6 @@ pub const BUILT_IN: [&str; 3] = ["Popular with friends", "Quiet posters", "Photo
 
 /// A feed was not found, changed or shared.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum FeedError {
     /// No feed has the name.
     #[error("you have no feed with that name")]
@@ -52,7 +51,6 @@ impl From<StoreError> for FeedError {
 /// A kind of attachment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum MediaKind {
     /// Any attachment.
     Any,
@@ -69,7 +67,6 @@ pub enum MediaKind {
 /// The order of a feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Order {
     /// Newest first.
     #[default]
@@ -83,7 +80,6 @@ pub enum Order {
 /// Which posts a feed has. A post has to meet every condition that is set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Rule {
     /// Any of `following`, `friends`, `list:NAME` and addresses. Empty means `following`.
     #[schemars(length(max = 32))]
@@ -113,7 +109,6 @@ pub struct Rule {
 
 /// A custom feed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Feed {
     /// Its name.
     pub name: String,
@@ -128,7 +123,6 @@ pub struct Feed {
 /// A new feed, or a change to one. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct FeedChange {
     /// Its rule.
     pub rule: Option<Rule>,

@@ -5,9 +5,7 @@
 pub mod attach;
 pub(crate) mod autolink;
 pub mod compose;
-#[doc(hidden)]
 pub mod direction;
-#[doc(hidden)]
 pub mod events;
 pub(crate) mod formulas;
 pub(crate) mod html;

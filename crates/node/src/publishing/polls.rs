@@ -22,7 +22,6 @@ const MAX_SECONDS: u64 = 30 * 86_400;
 
 /// A poll or a vote was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum PollError {
     /// The options are invalid.
     #[error(
@@ -55,7 +54,6 @@ pub struct Poll {
 
 /// A poll with the votes that this node knows of.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PollView {
     /// The options, in order.
     pub options: Vec<OptionView>,
@@ -72,7 +70,6 @@ pub struct PollView {
 
 /// An option of a poll.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct OptionView {
     /// Its plain text.
     pub title: String,

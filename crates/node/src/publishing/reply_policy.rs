@@ -16,7 +16,6 @@ pub(crate) const FIELD: &str = "replies";
 /// Who may reply, besides the thread's author.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum ReplyPolicy {
     /// Everyone who can read it.
     #[default]

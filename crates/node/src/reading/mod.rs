@@ -5,5 +5,4 @@ pub mod read;
 pub mod sources;
 pub mod view;
 
-#[doc(hidden)]
 pub mod manual;

@@ -34,7 +34,6 @@ const MAX_OF_SET: usize = 12;
 
 /// Guardians could not be set, or their codes not be used. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum GuardianError {
     /// The numbers are out of range.
     #[error(
@@ -101,7 +100,6 @@ struct Chosen {
 
 /// The user's guardians, and the friends whom they guard (`spec/schemas/guardians.json`).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Guardians {
     /// How many codes recover the account; `None` without guardians.
     pub threshold: Option<u8>,
@@ -113,7 +111,6 @@ pub struct Guardians {
 
 /// One of the user's guardians.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Guardian {
     /// Their account.
     pub account: Account,
@@ -127,7 +124,6 @@ pub struct Guardian {
 
 /// A friend whose share the user holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Guarding {
     /// Their account.
     pub account: Account,
@@ -140,7 +136,6 @@ pub struct Guarding {
 
 /// The result of a release (`spec/schemas/guardians-release.json`).
 #[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Release {
     /// The friend.
     pub account: Account,

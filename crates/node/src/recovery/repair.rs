@@ -42,7 +42,6 @@ const REPLACED: [&str; 5] = [
 
 /// What a repair did (`spec/schemas/repair.json`).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Repaired {
     /// What became of the database.
     pub database: Database,
@@ -61,7 +60,6 @@ pub struct Repaired {
 /// What became of the database.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Database {
     /// It was not damaged.
     #[default]
@@ -74,7 +72,6 @@ pub enum Database {
 
 /// A repair failed. The damaged data is unchanged.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RepairError {
     /// Nothing says whose data directory it is.
     #[error("too little of the database is left; restore a backup, or link a new data directory")]

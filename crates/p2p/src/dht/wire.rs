@@ -171,7 +171,6 @@ impl Message {
 }
 
 /// For fuzzing: whether a stream begins with a request, and the number of addresses that its message lists.
-#[doc(hidden)]
 #[must_use]
 pub fn first_dht_message(mut bytes: &[u8]) -> Option<(bool, usize)> {
     let message = futures::FutureExt::now_or_never(Message::read(&mut bytes))?.ok()?;

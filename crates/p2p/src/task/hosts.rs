@@ -54,7 +54,6 @@ impl Hosts {
 
 impl Task {
     /// The handle of its WebSocket transport.
-    #[doc(hidden)]
     #[must_use]
     pub fn websockets(&self) -> WebSockets {
         self.hosts.websockets.clone()

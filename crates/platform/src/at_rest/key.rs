@@ -62,7 +62,6 @@ impl StorageKey {
     }
 
     /// Asks the keyring to unlock the key with an ID, and remembers it. The keyring may prompt the user.
-    #[doc(hidden)]
     pub fn request(id: &str) -> Result<(), KeyringError> {
         Self::decode(id, &keyring::unlock(id)?).map(|key| key.remember())
     }

@@ -13,7 +13,6 @@ use zeroize::Zeroizing;
 /// The header's path in a data directory.
 pub const HEADER: &str = "keys/storage.json";
 /// A second copy of the header. Without either, not even the recovery phrase opens the data.
-#[doc(hidden)]
 pub const SPARE_HEADER: &str = "keys/storage-copy.json";
 
 /// The wrapped copies of a storage key.
@@ -75,7 +74,6 @@ impl Header {
     }
 
     /// Writes a copy again if it is missing or damaged. The caller holds the write lock.
-    #[doc(hidden)]
     pub fn repair(home: &Path) -> io::Result<()> {
         let [first, second] = [HEADER, SPARE_HEADER].map(|name| fs::read(home.join(name)).ok());
         if first == second {
@@ -85,7 +83,6 @@ impl Header {
     }
 
     /// Deletes both copies.
-    #[doc(hidden)]
     pub fn remove(home: &Path) -> io::Result<()> {
         let files = [SPARE_HEADER, HEADER].map(|name| home.join(name));
         let mut present = files.iter().filter(|file| file.exists());

@@ -88,7 +88,6 @@ pub fn mode(metadata: &Metadata) -> u32 {
 
 /// A value that changes when either of two files is replaced by a copy: one that is never written,
 /// and one that is written in place. Moving their directory within its disk keeps it.
-#[doc(hidden)]
 pub fn copy_fingerprint(unchanging: &Path, changing: &Path) -> io::Result<String> {
     // No program can set the status change time.
     let file = rustix::fs::stat(unchanging)?;
@@ -101,7 +100,6 @@ pub fn copy_fingerprint(unchanging: &Path, changing: &Path) -> io::Result<String
 }
 
 /// When a file that is never written was put in its place, in Unix milliseconds.
-#[doc(hidden)]
 pub fn arrival_time(path: &Path) -> io::Result<u64> {
     let file = fs::metadata(path)?;
     u64::try_from(file.ctime() * 1_000 + file.ctime_nsec() / 1_000_000).map_err(io::Error::other)

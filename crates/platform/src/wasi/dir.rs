@@ -1,8 +1,4 @@
 //! Open directories. Only the export of folders needs them, which the browser app does not offer.
-#![expect(
-    missing_docs,
-    reason = "the methods mirror `unix::dir`, and cannot be called"
-)]
 
 use std::{ffi::OsString, fs::File, io, iter::Empty, path::Path};
 

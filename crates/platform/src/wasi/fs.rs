@@ -80,13 +80,11 @@ pub fn mode(_metadata: &Metadata) -> u32 {
 }
 
 /// A constant: nothing shows that a browser's storage was copied.
-#[doc(hidden)]
 pub fn copy_fingerprint(_unchanging: &Path, _changing: &Path) -> io::Result<String> {
     Ok("browser".to_owned())
 }
 
 /// A browser does not record when a file was put in its place.
-#[doc(hidden)]
 pub fn arrival_time(_path: &Path) -> io::Result<u64> {
     Err(io::ErrorKind::Unsupported.into())
 }

@@ -169,13 +169,11 @@ pub(crate) fn is_busy(error: &io::Error) -> bool {
 
 /// A value that changes when a file that is never written is replaced by a copy, unless that
 /// preserves its creation time. Moving its directory within its disk keeps it.
-#[doc(hidden)]
 pub fn copy_fingerprint(unchanging: &Path, _changing: &Path) -> io::Result<String> {
     Ok(fs::metadata(unchanging)?.creation_time().to_string())
 }
 
 /// When a file was put in its place, in Unix milliseconds, unless that preserved its creation time.
-#[doc(hidden)]
 pub fn arrival_time(path: &Path) -> io::Result<u64> {
     let created = fs::metadata(path)?.created()?;
     let since = created.duration_since(std::time::UNIX_EPOCH);

@@ -30,6 +30,5 @@ pub(crate) mod samples;
 pub mod set;
 pub mod state;
 pub mod text;
-#[doc(hidden)]
 pub mod thread;
 pub mod tree;

@@ -49,7 +49,6 @@ pub trait FeedState {
     fn items(&self, list: List, span: Span) -> Result<Vec<Item>, StateError>;
 
     /// The keys of [`items`](Self::items).
-    #[doc(hidden)]
     fn keys(&self, list: List, span: Span) -> Result<Vec<ItemKey>, StateError> {
         Ok(self.items(list, span)?.iter().map(Item::key).collect())
     }
@@ -76,20 +75,17 @@ pub trait FeedState {
     fn put_follows(&mut self, follows: &Follows) -> Result<(), StateError>;
 
     /// Merges entries into the public follows.
-    #[doc(hidden)]
     fn merge_follows(&mut self, changes: &Follows) -> Result<(), StateError> {
         let merged = super::set::merge_follows(self.follows()?, changes.clone());
         self.put_follows(&merged)
     }
 
     /// Whether it is known to have no item and no tombstone.
-    #[doc(hidden)]
     fn is_blank(&self) -> Result<bool, StateError> {
         Ok(false)
     }
 
     /// Adds items whose IDs have no version yet.
-    #[doc(hidden)]
     fn add_items(&mut self, items: &[&Item]) -> Result<(), StateError> {
         items
             .iter()
@@ -97,13 +93,11 @@ pub trait FeedState {
     }
 
     /// The links last given to `put_follow_links`, or none if the follows have been replaced since.
-    #[doc(hidden)]
     fn follow_links(&self) -> Result<Vec<(String, Link)>, StateError> {
         Ok(Vec::new())
     }
 
     /// Lets a backend remember the rendered follow list, so that a post need not render it again.
-    #[doc(hidden)]
     fn put_follow_links(&mut self, _links: &[(String, Link)]) -> Result<(), StateError> {
         Ok(())
     }

@@ -204,7 +204,6 @@ fn month(civil: &Civil) -> &'static str {
 }
 
 /// Escapes the characters that start inline Markdown (spec 4.13).
-#[doc(hidden)]
 #[must_use]
 pub fn escape_markdown(text: &str) -> String {
     text.chars()

@@ -13,7 +13,6 @@ const CODE_PREFIX: &str = "ourspace-mirror:";
 
 /// A one-time invitation to use a mirror.
 #[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PairingCode {
     /// The secret that the mirror accepts.
     pub secret: [u8; 16],
@@ -28,7 +27,6 @@ pub struct PairingCode {
 #[error(
     "this is not a mirror's pairing code, or part of it is missing: copy all that `ourspace host pair` prints after \"host add\""
 )]
-#[non_exhaustive]
 pub struct InvalidCode;
 
 impl PairingCode {

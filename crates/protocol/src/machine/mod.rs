@@ -5,17 +5,14 @@
 //! virtual time, and in a simulation of 10,000 nodes.
 
 pub mod contact_entries;
-#[doc(hidden)]
 pub mod deadlines;
 pub mod density;
-#[doc(hidden)]
 pub mod dht;
 pub mod leases;
 pub mod lookup;
 pub mod mailbox;
 pub mod push;
 pub mod rate;
-#[doc(hidden)]
 pub mod referrals;
 pub mod rng;
 pub mod rows;

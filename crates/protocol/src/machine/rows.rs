@@ -271,7 +271,6 @@ impl Rows {
     }
 
     /// Restarts an entry's time until it expires.
-    #[doc(hidden)]
     pub fn renew(&mut self, key: &Key, now: Millis) {
         if let Some(row) = self.rows.get_mut(key) {
             row.touched = row.touched.max(now);

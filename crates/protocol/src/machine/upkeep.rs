@@ -80,7 +80,6 @@ const MANY_FEEDS: u64 = 16;
 const LONG_START_DELAY: Millis = 60_000;
 
 /// The shortest pause between two attempts to reach an account, while so many are absent.
-#[doc(hidden)]
 pub fn shared_pause(absent: u64) -> Millis {
     absent.saturating_sub(FEW_ABSENT) * RETRY_GAP
 }
@@ -235,7 +234,6 @@ impl Upkeep {
     }
 
     /// Schedules a search, because a peer says that the account's author is back online.
-    #[doc(hidden)]
     pub fn returned(&mut self, account: Account, members: usize, now: Millis) {
         let refilled = self.hints_refilled.max(now) + RETRY_GAP;
         if let Some(care) = self.accounts.get_mut(&account)
@@ -253,7 +251,6 @@ impl Upkeep {
     }
 
     /// Repeats searches that ran while no peer was connected.
-    #[doc(hidden)]
     pub fn search_again(&mut self, accounts: &BTreeSet<Account>, now: Millis) {
         let soon = MIN_BACKOFF + SEARCH_STAGGER * accounts.len() as u64;
         for account in accounts

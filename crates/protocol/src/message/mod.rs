@@ -7,9 +7,7 @@
 
 mod decode;
 mod encode;
-#[doc(hidden)]
 pub mod referral;
-#[doc(hidden)]
 pub mod returned;
 
 use crate::{

@@ -35,19 +35,16 @@ pub trait Mailer: Send + Sync {
     fn send(&self, peer: String, mail: Mail) -> BoxFuture<'_, ()>;
 
     /// The peers that keep an account's threads, the likeliest to have all first. The nodes among its `locations` are dialed.
-    #[doc(hidden)]
     fn holders(&self, account: Account, _locations: Vec<String>) -> BoxFuture<'_, Vec<Member>> {
         self.members(account)
     }
 
     /// The user's always-on mirrors.
-    #[doc(hidden)]
     fn mirrors(&self) -> BoxFuture<'_, Vec<Member>> {
         Box::pin(async { Vec::new() })
     }
 
     /// Sends a request of [`thread_sync`](crate::thread_sync), and returns the response.
-    #[doc(hidden)]
     fn request_thread(&self, _peer: String, _request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
         Box::pin(async { None })
     }

@@ -3,7 +3,6 @@
 //! A trait belongs here only if it has real implementations. None of them is trusted: the caller
 //! verifies whatever they return.
 
-#[doc(hidden)]
 pub mod api_client;
 mod bittorrent;
 mod contact_dht;
@@ -18,7 +17,6 @@ mod push;
 mod reach;
 mod resolver;
 mod signer;
-#[doc(hidden)]
 pub mod social;
 mod tor;
 mod tox;

@@ -22,7 +22,6 @@ pub trait Web: Send + Sync {
     ///
     /// # Errors
     /// [`WebError`] if there is no usable response.
-    #[doc(hidden)]
     fn fetch_start<'a>(
         &'a self,
         ask: WebAsk<'a>,

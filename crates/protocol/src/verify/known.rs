@@ -35,7 +35,6 @@ impl KnownGrants {
     }
 
     /// A cache for stored records, which are read again and again.
-    #[doc(hidden)]
     pub fn with_records() -> Self {
         Self {
             records: Some(HashSet::new()),

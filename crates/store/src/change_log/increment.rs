@@ -189,7 +189,6 @@ fn collect(conn: &Connection, since: i64, limit: usize) -> Result<Option<Increme
     }))
 }
 
-#[doc(hidden)]
 impl Writer<'_> {
     /// The changes after a round; `None` if they have more than about `limit` bytes.
     pub fn increment(&self, since: i64, limit: usize) -> Result<Option<Increment>, StoreError> {
@@ -235,7 +234,6 @@ fn apply(conn: &Connection, table: &Table) -> Result<(), StoreError> {
     run(conn, &sql, &table.rows)
 }
 
-#[doc(hidden)]
 impl Store {
     /// Applies increments, oldest first, to the backup that is unpacked in `home` and has not been opened yet.
     pub fn apply_increments<E: From<StoreError>>(

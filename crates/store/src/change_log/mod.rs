@@ -49,7 +49,6 @@ pub(crate) fn clear(conn: &Connection) -> Result<(), StoreError> {
     )?)
 }
 
-#[doc(hidden)]
 impl Store {
     /// Whether increments leave out a setting.
     pub fn is_unlogged_setting(name: &str) -> bool {
@@ -59,7 +58,6 @@ impl Store {
     }
 }
 
-#[doc(hidden)]
 impl Reader<'_> {
     pub fn backup_chain(&self, mirror: &str) -> Result<Option<BackupChain>, StoreError> {
         let sql = "SELECT hash, full_round, increments, bytes, round, holds_acks FROM backup_chain WHERE mirror = ?";
@@ -102,7 +100,6 @@ impl Reader<'_> {
     }
 }
 
-#[doc(hidden)]
 impl Writer<'_> {
     /// Ends the current round and returns it. The first call starts logging.
     pub fn end_backup_round(&self) -> Result<i64, StoreError> {

@@ -155,7 +155,6 @@ impl<'s> Reader<'s> {
     }
 
     /// Up to `limit` items of followed feeds whose IDs are in an inclusive range.
-    #[doc(hidden)]
     pub fn followed_ids(
         &self,
         range: std::ops::RangeInclusive<ItemId>,

@@ -44,7 +44,6 @@ impl Writer<'_> {
     }
 
     /// The number of settings whose names start with `prefix`.
-    #[doc(hidden)]
     pub fn count_settings(&self, prefix: &str) -> Result<u32, StoreError> {
         let sql = "SELECT count(*) FROM setting WHERE name >= ?1 AND name < ?1 || char(1114111)";
         Ok(self.conn.query_row(sql, [prefix], |row| row.get(0))?)

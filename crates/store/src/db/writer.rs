@@ -18,7 +18,6 @@ use crate::{
 };
 
 /// What a commit may have changed. Each scope includes those before it.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ChangeScope {
     /// A group has a new text of the user's. Earlier entries may have left its queue, but are unchanged.
@@ -57,13 +56,11 @@ impl Writer<'_> {
     }
 
     /// Promises that this transaction stays within a scope, so that its commit wakes fewer services.
-    #[doc(hidden)]
     pub fn set_scope(&self, scope: ChangeScope) {
         self.scope.set(scope);
     }
 
     /// Whether this transaction has changed any row.
-    #[doc(hidden)]
     pub fn has_changes(&self) -> bool {
         self.conn.total_changes() != self.rows_before
     }

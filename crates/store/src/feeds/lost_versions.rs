@@ -50,14 +50,12 @@ fn get(
     }))
 }
 
-#[doc(hidden)]
 impl Reader<'_> {
     pub fn lost_version(&self, account: Account) -> Result<Option<LostVersion>, StoreError> {
         get(self.conn()?, self.shared, account)
     }
 }
 
-#[doc(hidden)]
 impl Writer<'_> {
     pub fn lost_version(&self, account: Account) -> Result<Option<LostVersion>, StoreError> {
         get(self.conn, self.shared, account)

@@ -42,7 +42,6 @@ impl Reader<'_> {
     }
 
     /// The number and the bytes of a feed's files that are on the deny-list.
-    #[doc(hidden)]
     pub fn denied_media(&self, account: Account) -> Result<(u64, u64), StoreError> {
         let conn = self.conn()?;
         let mut find = conn.prepare_cached("SELECT digest, max(size) FROM file_use INDEXED BY file_use_account

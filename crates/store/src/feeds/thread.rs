@@ -61,7 +61,6 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
-    #[doc(hidden)]
     pub fn reply_count_and_reactions(
         &self,
         item: Key,
@@ -172,7 +171,6 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
-    #[doc(hidden)]
     pub fn replies_below(&self, root: Key, limit: usize) -> Result<Vec<(Key, Answer)>, StoreError> {
         let mut all = self.answers_below(root, limit)?;
         all.retain(|(_, one)| one.by != root);

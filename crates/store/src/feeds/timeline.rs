@@ -215,7 +215,6 @@ impl Reader<'_> {
     }
 
     /// Like [`home_timeline`](Self::home_timeline), but it may leave out posts without attachments.
-    #[doc(hidden)]
     pub fn media_timeline(
         &self,
         own: Account,

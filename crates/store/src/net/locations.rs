@@ -43,7 +43,6 @@ impl Reader<'_> {
     }
 
     /// The user-supplied locations of one account.
-    #[doc(hidden)]
     pub fn locations_of(&self, account: Account) -> Result<Named, StoreError> {
         let mut find = self.conn()?.prepare_cached("SELECT url, said FROM account CROSS JOIN location ON account = number WHERE address = ? ORDER BY url")?;
         let mut rows = find.query([account.0])?;

@@ -98,7 +98,6 @@ impl NetworkStore {
     }
 
     /// Deletes the node's secret key, so that it gets a new peer ID.
-    #[doc(hidden)]
     pub fn reset_seed(&self) -> Result<(), StoreError> {
         self.conn()
             .execute("DELETE FROM secret WHERE name = 'seed'", [])?;

@@ -18,7 +18,6 @@ pub(super) const ENTRY_OR_EDIT: &str = "coalesce((SELECT number FROM chat_entry 
     (SELECT entry FROM message_detail CROSS JOIN message USING (number) CROSS JOIN chat_entry AS edit USING (id)
      CROSS JOIN chat_context ON entry = edit.number WHERE target = ?1 AND original IS NOT NULL))";
 
-#[doc(hidden)]
 impl Private<'_> {
     pub(super) fn put_context(
         &self,

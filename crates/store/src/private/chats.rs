@@ -27,7 +27,6 @@ const UNHELD: &str = "LEFT JOIN message ON message.id = chat_entry.id AND peer =
     WHERE coalesce(message.number, 0) NOT IN held_message";
 
 /// A stored entry.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct EntryRow {
     pub number: i64,
@@ -41,7 +40,6 @@ pub struct EntryRow {
 }
 
 /// An entry for the outbox.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct QueuedEntry {
     pub entry: EntryRow,
@@ -69,7 +67,6 @@ fn entry_of(row: &Row<'_>) -> Result<EntryRow, StoreError> {
     })
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     /// Stores an entry with a date. False if it is or was stored already. An event gets its target's date
     /// and audience, so that an edit reaches nobody who may not read the original.
@@ -303,7 +300,6 @@ impl Private<'_> {
     }
 
     /// The same for the earliest device since `since`, if there is one.
-    #[doc(hidden)]
     pub fn first_member_device(&self, since: Millis) -> Result<Option<Millis>, StoreError> {
         let sql = "SELECT seen FROM chat_member CROSS JOIN prekey USING (address)
                    WHERE seen >= ? ORDER BY seen LIMIT 1";

@@ -51,7 +51,6 @@ fn cid_of(row: &Row<'_>) -> Result<Cid> {
         .map_err(|_| StoreError::damaged("file name"))
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn community(&self, id: GroupId) -> Result<Option<CommunityRow>> {
         let sql = format!("SELECT {COLUMNS} FROM community WHERE id = ?");
@@ -172,7 +171,6 @@ impl Private<'_> {
     }
 }
 
-#[doc(hidden)]
 impl Writer<'_> {
     /// Ends one use of a community's file. After the last, its bytes are erased, unless something else needs them.
     pub(super) fn release_community_file(&self, of: &CommunityRow, cid: Cid) -> Result<()> {

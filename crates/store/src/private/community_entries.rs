@@ -190,7 +190,6 @@ fn files(entry: &Entry) -> Vec<Cid> {
     header.map(|header| header.files).unwrap_or_default()
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn community_entries(
         &self,
@@ -371,7 +370,6 @@ impl Private<'_> {
     }
 }
 
-#[doc(hidden)]
 impl Writer<'_> {
     /// Deletes an entry, if it is still stored, with the files that only it names.
     pub fn remove_community_entry(&self, of: &CommunityRow, entry: &Entry) -> Result<()> {

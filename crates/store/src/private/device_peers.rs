@@ -6,7 +6,6 @@ use rusqlite::params;
 use super::Private;
 use crate::error::StoreError;
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn device_peer(&self, device: Account) -> Result<Option<String>, StoreError> {
         let sql = "SELECT peer FROM device_peer WHERE device = ?";

@@ -9,7 +9,6 @@ use crate::error::StoreError;
 type Result<T> = std::result::Result<T, StoreError>;
 
 /// A type that has such a table.
-#[doc(hidden)]
 pub trait Document: Serialize + DeserializeOwned {
     /// The table's name. Its columns are `id` and `state`.
     const TABLE: &'static str;
@@ -22,7 +21,6 @@ pub(super) fn to_json(value: &impl Serialize, table: &str) -> Result<String> {
         .map_err(|error| StoreError::damaged(format!("a row of {table} ({error})")))
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn documents<T: Document>(&self) -> Result<Vec<T>> {
         let sql = format!("SELECT state FROM {}", T::TABLE);

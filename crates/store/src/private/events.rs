@@ -10,7 +10,6 @@ use crate::{error::StoreError, social::notices::most, tables::columns::instant};
 type Result<T> = std::result::Result<T, StoreError>;
 
 /// Someone's answer to one of the user's events.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EventAnswer {
     pub event: ItemId,
@@ -36,7 +35,6 @@ fn post_of(row: &Row<'_>) -> Result<PostId> {
     Ok((Account(row.get(0)?), ItemId(row.get(1)?)))
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     /// The public events of followed accounts that are not over, soonest first.
     pub fn followed_events(&self, now: Millis, limit: usize) -> Result<Vec<PostId>> {

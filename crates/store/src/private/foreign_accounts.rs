@@ -13,7 +13,6 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{Private, json, uint};
 use crate::{db::blob_refs::int, error::StoreError};
 
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ForeignFollow {
     /// The connected account follows them.
@@ -22,7 +21,6 @@ pub enum ForeignFollow {
     Quiet,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ForeignPerson {
@@ -43,7 +41,6 @@ pub struct ForeignPerson {
     pub error: Option<String>,
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn connections<T: DeserializeOwned>(&self) -> Result<Vec<T>, StoreError> {
         self.all("SELECT data FROM connection ORDER BY address", [], |row| {

@@ -12,7 +12,6 @@ use serde::{Serialize, de::DeserializeOwned};
 use super::{Private, json, uint};
 use crate::{db::blob_refs::int, error::StoreError};
 
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct CopyRow<T> {
     /// The connected account.
@@ -24,7 +23,6 @@ pub struct CopyRow<T> {
     pub state: T,
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     fn copies<T: DeserializeOwned>(
         &self,

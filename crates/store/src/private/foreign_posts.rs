@@ -17,7 +17,6 @@ const EVICTABLE: &str =
     "NOT EXISTS (SELECT 1 FROM bookmark WHERE address = one.address AND id = one.id)
     AND NOT EXISTS (SELECT 1 FROM foreign_copy WHERE id = one.id AND address = one.address)";
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ForeignPost {
     /// Whether the home timeline shows it.
@@ -32,7 +31,6 @@ fn key(row: &Row<'_>) -> Result<PostId, StoreError> {
     Ok((Account(row.get(0)?), ItemId(row.get(1)?)))
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn foreign_post(&self, (account, id): PostId) -> Result<Option<ForeignPost>, StoreError> {
         let sql =

@@ -56,7 +56,6 @@ impl Private<'_> {
     }
 
     /// Whether the user has added an account as a friend.
-    #[doc(hidden)]
     pub fn is_added_friend(&self, account: Account) -> Result<bool, StoreError> {
         let sql = "SELECT 1 FROM membership WHERE address = ? AND audience = ? AND active";
         self.exists(sql, params![account.0, AudienceId::FRIENDS.0])

@@ -9,7 +9,6 @@ use super::{
 };
 use crate::{error::StoreError, tables::columns::instant};
 
-#[doc(hidden)]
 impl Private<'_> {
     /// Holds the undelivered messages and cross-posts that were queued up to `until`. A sent group
     /// message counts as delivered if it was queued before the feed was last `replicated`.
@@ -46,7 +45,6 @@ impl Private<'_> {
     }
 
     /// Whether a message waits for the user's review.
-    #[doc(hidden)]
     pub fn is_held(&self, one: &StoredMessage) -> Result<bool, StoreError> {
         let sql = "SELECT 1 FROM held_message WHERE number = ?";
         Ok(!self.all(sql, [one.number], |_| Ok(()))?.is_empty())

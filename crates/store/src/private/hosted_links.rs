@@ -9,7 +9,6 @@ use crate::{error::StoreError, tables::columns::instant};
 
 type Result<T> = std::result::Result<T, StoreError>;
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn hosted_link<T: DeserializeOwned>(&self, id: &LinkId) -> Result<Option<T>> {
         let sql = "SELECT state FROM hosted_link WHERE id = ?";

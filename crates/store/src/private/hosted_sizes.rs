@@ -15,7 +15,6 @@ fn int(bytes: u64) -> i64 {
     bytes.try_into().unwrap_or(i64::MAX)
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     /// Queues a feed, if it is kept for a user. Triggers do so for new feeds, roots and notices.
     pub fn note_hosted_change(&self, feed: Account) -> Result<()> {

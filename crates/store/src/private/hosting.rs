@@ -17,7 +17,6 @@ fn account(row: &Row<'_>) -> Result<Account> {
     Ok(Account(row.get(0)?))
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn hosted_feeds(&self, user: Account) -> Result<Vec<Account>> {
         self.all(

@@ -5,7 +5,6 @@ use ourspace_protocol::account::Account;
 use super::Private;
 use crate::error::StoreError;
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn internal_follows(&self) -> Result<Vec<Account>, StoreError> {
         self.all("SELECT address FROM internal_follow", [], |row| {

@@ -58,7 +58,6 @@ pub struct Relay {
     pub written: Millis,
 }
 
-#[doc(hidden)]
 impl PrivateItem {
     /// The row of a community's item. No feed has it, and its key is the community's ID.
     #[must_use]
@@ -141,7 +140,6 @@ impl Private<'_> {
     }
 
     /// The same for a thread that may be in a community. Anyone can name its first post from elsewhere.
-    #[doc(hidden)]
     pub fn replies_in(
         &self,
         community: Option<GroupId>,
@@ -222,7 +220,6 @@ impl Private<'_> {
     }
 
     /// The posts that start a community's threads before a cursor, newest first.
-    #[doc(hidden)]
     pub fn community_timeline(
         &self,
         id: GroupId,

@@ -9,7 +9,6 @@ use ourspace_protocol::host::{Blob, attachment::AttachmentId};
 use super::Private;
 use crate::error::StoreError;
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn known_attachments(&self, mirror: &str) -> Result<BTreeSet<AttachmentId>, StoreError> {
         let sql = "SELECT id FROM known_attachment WHERE mirror = ?";

@@ -20,7 +20,6 @@ const UNSTARTED: &str =
       number <= (SELECT read FROM contact WHERE contact.peer = message.peer))";
 
 /// The stored details of a message or an event.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct MessageDetails {
     pub number: i64,
@@ -82,7 +81,6 @@ pub(crate) fn erase_disappearing(copy: &Connection) -> Result<(), StoreError> {
     )
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     /// The setting that is present while the write-ahead log may hold erased messages.
     pub const ERASED: &'static str = "store.erased";

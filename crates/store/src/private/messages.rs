@@ -113,7 +113,6 @@ impl Private<'_> {
     }
 
     /// The same for those with a file.
-    #[doc(hidden)]
     pub fn messages_with_files(
         &self,
         peer: Peer,
@@ -158,7 +157,6 @@ impl Private<'_> {
     }
 
     /// The messages with a file of up to `size` bytes that do not disappear, newest first.
-    #[doc(hidden)]
     pub fn lasting_files(&self, size: u64) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT * FROM message INDEXED BY message_file WHERE file_state IS NOT NULL AND file_size <= ? AND NOT EXISTS
                      (SELECT 1 FROM message_detail WHERE number = message.number AND timer IS NOT NULL) ORDER BY date DESC";
@@ -197,7 +195,6 @@ impl Private<'_> {
     }
 
     /// The number of incoming messages after the one with the number `read`, with each album as one.
-    #[doc(hidden)]
     pub fn unread_count(&self, peer: Peer, read: i64) -> Result<u64, StoreError> {
         let sql = "SELECT count(DISTINCT coalesce(hex(author) || ':' || (details ->> 'album'), number))
                    FROM message LEFT JOIN message_detail USING (number)

@@ -17,9 +17,7 @@ pub(crate) mod address_book;
 mod carriers;
 mod chat_context;
 pub(crate) mod chats;
-#[doc(hidden)]
 pub(crate) mod communities;
-#[doc(hidden)]
 pub(crate) mod community_entries;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
@@ -120,7 +118,6 @@ impl Private<'_> {
     }
 
     /// Like [`settings_under`](Self::settings_under), for large values that are read often.
-    #[doc(hidden)]
     pub fn cached_settings<T: DeserializeOwned + Clone + Send + 'static>(
         &self,
         prefix: &str,
@@ -135,7 +132,6 @@ impl Private<'_> {
     }
 
     /// Stores one of the [`cached_settings`](Self::cached_settings).
-    #[doc(hidden)]
     pub fn put_cached_setting<T: serde::Serialize + Clone + Send + 'static>(
         &self,
         name: &str,

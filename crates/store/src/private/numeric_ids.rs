@@ -31,7 +31,6 @@ fn post_of(row: &Row<'_>) -> Result<(i64, PostId), StoreError> {
     Ok((row.get(0)?, (Account(row.get(1)?), ItemId(row.get(2)?))))
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn numeric_id(&self, (address, item): &Key) -> Result<Option<i64>, StoreError> {
         self.one(

@@ -9,7 +9,6 @@ use crate::{error::StoreError, tables::columns::instant};
 /// The number of records that are remembered. Earlier ones count as known.
 const MAX_RECORDS: i64 = 4_096;
 
-#[doc(hidden)]
 impl Private<'_> {
     /// Remembers a new record of this device. The history starts at the first `previous` timestamp.
     pub fn put_own_record(

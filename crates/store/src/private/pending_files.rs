@@ -6,7 +6,6 @@ use rusqlite::params;
 use super::Private;
 use crate::{error::StoreError, tables::columns::instant};
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn put_pending_file(
         &self,

@@ -13,7 +13,6 @@ const MAX_DEVICES: i64 = 64;
 const CATCH_UP: i64 = 3 * 86_400_000;
 
 /// A device's newest prekey.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Prekey {
     pub serial: u64,
@@ -21,7 +20,6 @@ pub struct Prekey {
     pub after: i64,
 }
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn prekey(&self, account: Account, device: Account) -> Result<Option<Prekey>, StoreError> {
         let sql = "SELECT serial, after FROM prekey WHERE address = ? AND device = ?";

@@ -9,7 +9,6 @@ use crate::error::StoreError;
 
 type Result<T> = std::result::Result<T, StoreError>;
 
-#[doc(hidden)]
 impl Private<'_> {
     pub fn queued_alerts<T: DeserializeOwned>(&self) -> Result<Vec<T>> {
         self.all("SELECT state FROM queued_alert", [], |row| json(row, 0))

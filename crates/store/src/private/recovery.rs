@@ -17,14 +17,12 @@ use crate::{
 
 impl Private<'_> {
     /// When the last restored backup was made, and when it was restored.
-    #[doc(hidden)]
     pub fn last_restore(&self) -> Result<Option<[u64; 2]>, StoreError> {
         self.one("SELECT saved, restored FROM last_restore", [], |row| {
             Ok([uint(row, 0)?, uint(row, 1)?])
         })
     }
 
-    #[doc(hidden)]
     pub fn put_last_restore(&self, saved: u64, restored: u64) -> Result<(), StoreError> {
         use crate::tables::columns::instant;
         let sql = "INSERT OR REPLACE INTO last_restore (rowid, saved, restored) VALUES (1, ?, ?)";

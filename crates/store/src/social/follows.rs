@@ -122,7 +122,6 @@ impl Reader<'_> {
     }
 }
 
-#[doc(hidden)]
 impl Reader<'_> {
     /// A number that changes with the set of follows, and with which of them are quiet or served.
     pub fn follows_revision(&self) -> Result<i64, StoreError> {
@@ -249,7 +248,6 @@ impl Writer<'_> {
     }
 
     /// The same for one account.
-    #[doc(hidden)]
     pub fn share_feed(&self, account: Account, on: bool) -> Result<(), StoreError> {
         let number = self.number(account)?;
         if on

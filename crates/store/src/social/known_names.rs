@@ -8,7 +8,6 @@ use rusqlite::params;
 use crate::{db::reader::Reader, error::StoreError, social::notices::most, tables::fold::fold};
 
 /// The names of an account.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownName {
     /// The account.
@@ -53,7 +52,6 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
-    #[doc(hidden)]
     pub fn known_names(
         &self,
         own: Account,
@@ -63,7 +61,6 @@ impl Reader<'_> {
     }
 
     /// The entries of [`known_names`](Self::known_names) that match a predicate.
-    #[doc(hidden)]
     pub fn known_names_where(
         &self,
         own: Account,
@@ -135,7 +132,6 @@ impl Reader<'_> {
 
     /// Whether exactly one stored profile has a display name, apart from spaces, ASCII case and
     /// ASCII characters that look alike.
-    #[doc(hidden)]
     pub fn is_unique_name(&self, name: &str) -> Result<bool, StoreError> {
         let is_turkish = name.contains('ı');
         let folded = |name: &str| {

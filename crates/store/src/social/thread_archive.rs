@@ -47,7 +47,6 @@ impl Reader<'_> {
 
     /// Up to `limit` of the notices about a post after a position: those from its author's network first, and
     /// replies before reactions.
-    #[doc(hidden)]
     pub fn post_notice_ids(
         &self,
         post: Key,
@@ -63,7 +62,6 @@ impl Reader<'_> {
 
     /// The same for all of an account's posts, in the order of arrival. It leaves out the notices that were signed
     /// before `since`, and is empty if the mailbox has all others.
-    #[doc(hidden)]
     pub fn account_notice_ids(
         &self,
         account: Account,
@@ -78,7 +76,6 @@ impl Reader<'_> {
     }
 
     /// The notice for an account with this ID.
-    #[doc(hidden)]
     pub fn notice_by_id(
         &self,
         account: Account,
@@ -93,7 +90,6 @@ impl Reader<'_> {
     }
 
     /// Those of the notice IDs that are not stored for an account.
-    #[doc(hidden)]
     pub fn missing_notices(
         &self,
         account: Account,
@@ -111,7 +107,6 @@ impl Reader<'_> {
     }
 
     /// Whether at least `count` notices are stored for an account that were signed after `since`.
-    #[doc(hidden)]
     pub fn has_recent_notices(
         &self,
         account: Account,
@@ -126,7 +121,6 @@ impl Reader<'_> {
 
 impl Writer<'_> {
     /// The entry of a notice that is stored, but not in the mailbox.
-    #[doc(hidden)]
     pub fn archived_notice(&self, target: Account, key: Key) -> Result<Option<Entry>, StoreError> {
         let rest = "target = ? AND sender = ? AND item = ? AND standing > 2";
         let found = kept(self.conn, rest, &[&target.0, &key.0.0, &key.1.0])?;
@@ -135,7 +129,6 @@ impl Writer<'_> {
 
     /// Takes a notice out of the mailbox. If it is about a stored post, it is archived and that post is returned.
     /// Otherwise it is deleted.
-    #[doc(hidden)]
     pub fn archive_notice(&self, target: Account, key: Key) -> Result<Option<ItemId>, StoreError> {
         let sql = format!(
             "UPDATE notice SET {ARCHIVE} WHERE target = ? AND sender = ? AND item = ? AND {HAS_POST} RETURNING about"
@@ -151,7 +144,6 @@ impl Writer<'_> {
 
     /// Takes one of the user's notices out of their full mailbox but leaves it a notification, if its post has few
     /// notices. A popular post thus does not silence the others. Returns whether it did.
-    #[doc(hidden)]
     pub fn spare_notification(&self, own: Account, key: Key) -> Result<bool, StoreError> {
         let sql = format!(
             "UPDATE notice SET standing = 5
@@ -168,7 +160,6 @@ impl Writer<'_> {
 
     /// Cuts a post's archive to `limit` notices of each kind and standing. The subnet with the most loses first, and
     /// within it the sender with the most, and of that sender's the one that came last.
-    #[doc(hidden)]
     pub fn trim_archive(&self, post: Key, limit: usize) -> Result<(), StoreError> {
         let rows = "FROM notice WHERE target = ?1 AND about = ?2 AND standing > 5";
         let values = params![post.0.0, post.1.0, most(limit)];

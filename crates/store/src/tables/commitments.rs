@@ -7,7 +7,6 @@ use crate::error::StoreError;
 
 /// How a commitment became known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum CommitmentOrigin {
     /// With the account's first known grant.
     First = 0,
@@ -19,7 +18,6 @@ pub enum CommitmentOrigin {
 
 /// An account's pinned commitment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Commitment {
     /// The hash of the successor and its salt; zero while no grant has had one.
     pub hash: [u8; 32],

@@ -74,7 +74,6 @@ impl Feed<'_> {
     }
 
     /// Changes with the public follow list. It is the root, unless the list has been rendered since.
-    #[doc(hidden)]
     pub fn follows_version(&self) -> Result<Option<Cid>, StoreError> {
         if let Some((_, cid, _)) = self.about::<FollowLinks>(FOLLOW_LINKS)?.first() {
             return Ok(cid.parse().ok());
@@ -90,7 +89,6 @@ impl Feed<'_> {
     }
 
     /// Whether its public list follows an account.
-    #[doc(hidden)]
     pub fn is_following(&self, account: Account) -> Result<bool, StoreError> {
         let mut find = self
             .view
@@ -100,7 +98,6 @@ impl Feed<'_> {
     }
 
     /// Its likes and reposts of a target.
-    #[doc(hidden)]
     pub fn responses_to(&self, target: &Target) -> Result<Vec<Item>, StoreError> {
         let conn = self.view.conn;
         let id = |row: &rusqlite::Row<'_>| row.get(0).map(ItemId);

@@ -11,7 +11,6 @@ use rusqlite::{Connection, Params};
 use crate::error::StoreError;
 
 /// The followed accounts, without web feeds.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FollowModes {
     pub public: BTreeSet<Account>,

@@ -64,6 +64,5 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::Moved => ("problem-moved", "/moves"),
         AccountProblem::ContactMoved => ("problem-contact-moved", "/moves"),
         AccountProblem::OrphanedPosts => ("problem-orphaned-posts", "/devices"),
-        _ => return None,
     })
 }

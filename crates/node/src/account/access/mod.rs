@@ -41,7 +41,6 @@ pub enum Channel {
 
 /// Signing in, or a change to who may, has failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum AccessError {
     /// The pairing code is not valid.
     #[error("this pairing code has expired or was already used; create a new one")]

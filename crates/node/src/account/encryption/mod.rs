@@ -26,7 +26,6 @@ use crate::{
 
 /// Whether the database and the key files are encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Encryption {
     /// Whether they are.
     pub on: bool,
@@ -41,7 +40,6 @@ pub struct Encryption {
 
 /// Encryption was not turned on or off.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum EncryptionError {
     /// There is no room for a second copy of the database.
     #[error("this needs {0} MB of free disk space, for a copy of the database")]
@@ -88,7 +86,6 @@ pub fn locked(home: &Path) -> Option<KeyringError> {
 
 /// Asks a keyring that has locked the key to release it, for which it may prompt. Returns whether it has done so
 /// within `patience`. A later answer still unlocks the data directory for this process.
-#[doc(hidden)]
 #[must_use]
 pub fn ask_keyring(home: &Path, patience: Duration) -> bool {
     let Ok(Some(Header { id, .. })) = header(home) else {
@@ -204,7 +201,6 @@ pub(super) fn begin(home: &Home, grant: &SignedGrant, password: &str) -> Result<
 }
 
 /// The key of a data directory, which travels inside its backups.
-#[doc(hidden)]
 pub fn key(home: &Home) -> Result<Option<StorageKey>, StoreError> {
     header(home.path())?
         .as_ref()

@@ -61,7 +61,6 @@ pub struct Communities<'n>(&'n Node);
 
 impl Node {
     /// Founds, moderates and leaves communities.
-    #[doc(hidden)]
     #[must_use]
     pub fn communities(&self) -> Communities<'_> {
         Communities(self)

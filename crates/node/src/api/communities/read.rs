@@ -25,7 +25,6 @@ const MIN_PREFIX: usize = 4;
 const MAX_HELD: usize = 100;
 const MAX_SEARCHED: usize = 5_000;
 
-#[doc(hidden)]
 impl Snapshot<'_> {
     fn membership(&self, id: Peer) -> Result<(Membership, CommunityRow)> {
         let id = id_of(id)?;

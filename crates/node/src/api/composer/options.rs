@@ -2,7 +2,6 @@
 
 use super::{Composer, ForeignError, FriendError, Network, Poll, PublishError, ReplyPolicy};
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct PostOptions {
     /// The networks to cross-post to.
@@ -17,7 +16,6 @@ pub struct PostOptions {
 
 impl Composer<'_> {
     /// Checks and applies the options.
-    #[doc(hidden)]
     pub fn with_options<E>(mut self, options: PostOptions) -> Result<Self, E>
     where
         E: From<ForeignError> + From<PublishError> + From<FriendError>,

@@ -30,7 +30,6 @@ fn invalid(why: &str) -> ArticleError {
 
 impl Composer<'_> {
     /// Checks a post and its files, each with its alt text, and stores them to be published `at` a time.
-    #[doc(hidden)]
     pub fn schedule(
         self,
         draft: Draft,
@@ -47,7 +46,6 @@ impl Composer<'_> {
     }
 
     /// Stores a post or a reply until this device has caught up, or the user sends it anyway.
-    #[doc(hidden)]
     pub fn hold(
         self,
         draft: Draft,
@@ -58,7 +56,6 @@ impl Composer<'_> {
     }
 
     /// Whether files of this total size may be stored with a post that waits.
-    #[doc(hidden)]
     #[must_use]
     pub fn can_hold(bytes: u64) -> bool {
         bytes <= MAX_BYTES

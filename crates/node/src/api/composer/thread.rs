@@ -19,7 +19,6 @@ const OVERHEAD: usize = 2_048;
 
 impl<'n> Composer<'n> {
     /// Adds the texts of further posts, each a reply to the one before. Blank ones are left out.
-    #[doc(hidden)]
     pub fn continue_with(&mut self, mut texts: Vec<String>) -> Result<(), FriendError> {
         texts.retain(|text| !text.trim().is_empty());
         if texts.len() >= MAX_POSTS {
@@ -63,7 +62,6 @@ impl<'n> Composer<'n> {
     }
 
     /// The job that publishes the replies below a thread's first post, except those that are published already.
-    #[doc(hidden)]
     pub fn rest_of_thread(
         &mut self,
         labels: &Labels,

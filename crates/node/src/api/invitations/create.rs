@@ -86,7 +86,6 @@ impl LinkOptions {
 
 /// A new invitation.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct NewInvitation {
     /// Its ID, for revoking it.
     pub id: String,

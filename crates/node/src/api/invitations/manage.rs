@@ -29,7 +29,6 @@ use crate::{
 
 /// A link that has neither expired nor been revoked.
 #[derive(Clone, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct OpenLink {
     /// Its ID.
     pub id: String,
@@ -66,7 +65,6 @@ ourspace_store::redacted_debug!(OpenLink);
 
 /// Someone who has used a link, and waits for approval.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct LinkRequest {
     /// Their account.
     pub account: Account,

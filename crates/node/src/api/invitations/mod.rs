@@ -52,7 +52,6 @@ type Result<T> = std::result::Result<T, InvitationError>;
 
 /// An invitation could not be made or accepted.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum InvitationError {
     /// The invitation's checksum is wrong.
     #[error("this invitation is incomplete or damaged; copy the whole link, or ask for it again")]
@@ -143,7 +142,6 @@ impl From<Denial> for InvitationError {
 
 /// An invitation that the user has received.
 #[derive(Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct InvitationView {
     /// The inviter.
     pub account: Account,
@@ -218,7 +216,6 @@ pub struct Invitations<'n>(&'n Node);
 
 impl Node {
     /// Makes and accepts invitations.
-    #[doc(hidden)]
     #[must_use]
     pub fn invitations(&self) -> Invitations<'_> {
         Invitations(self)

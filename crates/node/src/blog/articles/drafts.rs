@@ -39,7 +39,6 @@ const MAX_IMAGES: usize = 2 * limits::ATTACHMENTS;
 /// What the author writes. Empty fields are unset.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Content {
     /// The title, in plain text.
     pub title: String,
@@ -62,7 +61,6 @@ ourspace_store::redacted_debug!(Content);
 
 /// An unpublished article, or unpublished changes to one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ArticleDraft {
     /// The ID that the article has or will have.
     pub id: ItemId,
@@ -99,14 +97,12 @@ impl ArticleDraft {
     }
 
     /// Whether it is due, but waits until this device has caught up with the user's others.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_waiting(&self) -> bool {
         self.scheduled && self.problem.as_deref() == Some(held::WAITING)
     }
 
     /// Its title, or else the start of a scheduled post.
-    #[doc(hidden)]
     #[must_use]
     pub fn label(&self) -> String {
         match self.post.is_some() && self.content.title.is_empty() {

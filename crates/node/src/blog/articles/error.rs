@@ -12,7 +12,6 @@ pub(crate) type Result<T> = std::result::Result<T, ArticleError>;
 
 /// An article was not saved or published. Its draft is unchanged.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ArticleError {
     /// There is neither a draft nor an article with this ID.
     #[error("there is no such draft or article")]

@@ -17,7 +17,6 @@ const EXCERPT_CHARS: usize = 200;
 /// What an article has besides a title and a text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Article {
     /// Empty to derive it from the title.
     pub slug: String,

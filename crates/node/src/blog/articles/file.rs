@@ -35,7 +35,6 @@ const IMAGE_FOLDERS: [&str; 5] = ["", "attachments", "Attachments", "assets", "i
 
 /// An article as a file has it.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct ArticleFile {
     /// Its text and metadata.
     pub content: Content,

@@ -22,8 +22,6 @@ pub use fields::Article;
 pub(crate) use fields::{ALIASES, slugify};
 pub use file::ArticleFile;
 pub use html::render;
-#[doc(hidden)]
 pub use math::typeset;
-#[doc(hidden)]
 pub use planned::PlannedPost;
 pub use sources::{Destination, Outcome};

@@ -11,7 +11,6 @@ use crate::{
 
 /// What a scheduled post has besides the title, the text and the reply limit of its draft.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct PlannedPost {
     /// `public`, `friends` or a group's name.
     pub audience: String,
@@ -38,7 +37,6 @@ ourspace_store::redacted_debug!(PlannedPost);
 
 impl PlannedPost {
     /// Whether the post will be encrypted.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_for_friends(&self) -> bool {
         self.reply.is_some()

@@ -30,7 +30,6 @@ const SETTING: &str = "articles.sources";
 
 /// The article that a file becomes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Destination {
     /// The one that it was published as before, or else a new one.
     Automatic,
@@ -42,7 +41,6 @@ pub enum Destination {
 
 /// What became of a file. Exactly one of `draft` and `posted` is set.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Outcome {
     /// The draft, which may be scheduled.
     pub draft: Option<ArticleDraft>,

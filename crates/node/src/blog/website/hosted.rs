@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     in_feed,
-    settings::{WebsiteError, WebsiteSettings, publish},
+    settings::{WebsiteError, publish},
 };
 use crate::{
     account::phrases,

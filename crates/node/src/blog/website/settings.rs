@@ -33,7 +33,6 @@ const MAX_CSS_BYTES: usize = 64 * 1024;
 
 /// The website was not changed or written.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum WebsiteError {
     /// Invalid input, which the user can correct.
     #[error("{0}")]
@@ -73,7 +72,6 @@ impl From<StoreError> for WebsiteError {
 /// A website's look. Each has a light and a dark form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Theme {
     /// Serif type on warm paper.
     #[default]
@@ -110,7 +108,6 @@ impl FromStr for Theme {
 /// How the website looks, and where it is published.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct WebsiteSettings {
     /// Its title; empty for the display name.
     pub title: String,
@@ -133,7 +130,6 @@ pub struct WebsiteSettings {
 /// Changes to [`WebsiteSettings`]. `None` leaves a field as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct WebsiteChange {
     /// Empty for the display name.
     pub title: Option<String>,

@@ -28,7 +28,6 @@ const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// A website that was written.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct WebsiteReport {
     /// The number of articles.
     pub articles: usize,

@@ -41,7 +41,6 @@ const SEQ_GAP: u32 = 1 << 20;
 
 /// A change to a group.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum ChatChange {
     /// Accepts the invitation.
     Join,

@@ -28,7 +28,6 @@ const MAX_OPERATIONS: (usize, usize) = (1_000, 100);
 /// The user's place in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum ChatState {
     /// The user has not answered the invitation.
     Invited,

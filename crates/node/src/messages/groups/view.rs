@@ -18,7 +18,6 @@ use crate::{
 
 /// A group chat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ChatView {
     /// Its ID, which also names its conversation.
     pub id: Peer,
@@ -52,7 +51,6 @@ pub struct ChatView {
 
 /// A member whose key was reported lost or stolen, and who gets no more messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MovedMember {
     /// The old account.
     pub account: Account,
@@ -62,7 +60,6 @@ pub struct MovedMember {
 
 /// A member of a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ChatMember {
     /// The account.
     pub account: Account,
@@ -100,7 +97,6 @@ fn longest_name(text: &str, names: &[String]) -> Option<(usize, String)> {
 impl ChatView {
     /// Each `@Name` of a member outside the links of a text, whatever its case and accents. The longest
     /// name counts, and equal ones share a range.
-    #[doc(hidden)]
     #[must_use]
     pub fn mentions(&self, text: &str) -> Vec<(std::ops::Range<usize>, Account)> {
         const MAX_MENTIONS: usize = 100;

@@ -26,7 +26,6 @@ pub(crate) const CANCELED: &str = "event_canceled";
 pub(crate) const ANSWERED: [&str; 3] = ["event_going", "event_maybe", "event_declined"];
 
 /// An event was not published, changed or answered.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum EventError {
     #[error("this post is not an event")]

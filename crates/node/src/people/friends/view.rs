@@ -183,7 +183,6 @@ pub(crate) fn lacks_keys(private: Private<'_>, own: Account) -> Result<bool, Sto
 
 /// An encrypted post of the user's that this device cannot read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct UnreadablePost {
     /// Its ID, by which it can be deleted.
     pub id: ItemId,

@@ -4,7 +4,6 @@ use std::fmt;
 
 /// Why readers may not see a file as its author does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum MediaWarning {
     /// Some browsers do not play this codec.
     Codec(&'static str),

@@ -116,7 +116,6 @@ pub fn opens_mark(before: Option<char>) -> bool {
 }
 
 /// The same for `@`, which may also follow a word in a script without spaces.
-#[doc(hidden)]
 #[must_use]
 pub fn opens_mention(before: Option<char>) -> bool {
     opens_mark(before) || before.is_some_and(is_unspaced)

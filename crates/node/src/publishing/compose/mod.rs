@@ -23,7 +23,6 @@ pub(crate) use fit::after;
 pub use follow::{follow, unfollow};
 pub use ids::fresh_id;
 pub(crate) use inline::mentioned_names;
-#[doc(hidden)]
 pub use inline::opens_mention;
 pub use inline::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 pub use places::lies_at;
@@ -32,7 +31,6 @@ pub(crate) use post::{hide_placeholders, new_item, post_then, published_in, reme
 pub use post::{post, preview, published};
 pub use profile::{ProfileEdit, edit_profile};
 
-#[doc(hidden)]
 pub use super::short_text::{Syntax, as_typed, unescaped};
 
 /// The extension field that makes a post an article.

@@ -15,7 +15,6 @@ const EXCERPTS: usize = 5;
 /// The user's decisions about an import.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Choices {
     /// Publish it. Without this, it is only previewed.
     pub confirmed: bool,
@@ -42,7 +41,6 @@ pub struct Choices {
 
 /// One of the archives or folders that an export consists of.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Part {
     /// An archive or a folder.
     Path(PathBuf),
@@ -52,7 +50,6 @@ pub enum Part {
 
 /// What a source holds.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Review {
     /// The service or format.
     pub source: &'static str,
@@ -77,7 +74,6 @@ pub struct Review {
 /// What an import does with a post.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Action {
     /// It is published as a new post.
     Publish,
@@ -91,7 +87,6 @@ pub enum Action {
 
 /// One post of a source.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Entry {
     /// What `include` and `exclude` take. Absent if the action cannot be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -162,7 +157,6 @@ impl Choices {
 
 /// The start of a post.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Excerpt {
     /// Its date (RFC 3339); empty if it has none.
     pub date: String,

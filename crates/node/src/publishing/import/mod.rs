@@ -68,7 +68,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-#[doc(hidden)]
 pub use self::markup::pasted_markdown;
 pub(crate) use self::{
     archives::markdown::{dialect_of, slug_of_path},

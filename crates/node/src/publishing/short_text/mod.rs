@@ -20,7 +20,6 @@ use super::{autolink, markdown_source};
 
 /// How a text that is about to be published is written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Syntax {
     /// Everyday text, in which only deliberate marks are formatting.
     #[default]

@@ -19,7 +19,6 @@ use crate::{home::Home, identity::recover};
 
 /// How to export.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ExportOptions {
     /// The site's URL. With it, `podcast.xml` is written.
     pub base: Option<BaseUrl>,
@@ -31,7 +30,6 @@ pub struct ExportOptions {
 
 /// The result of [`export_with`].
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ExportReport {
     /// Summary of the export.
     pub exported: Exported,

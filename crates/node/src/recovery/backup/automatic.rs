@@ -38,7 +38,6 @@ const PLACES: [&str; 6] = [
 
 /// Where automatic backups go, and how many stay.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ScheduleOptions {
     /// An existing folder outside the data directory, as an absolute path.
     pub folder: PathBuf,
@@ -73,7 +72,6 @@ impl ScheduleOptions {
 
 /// An automatic backup was not made. The earlier ones are untouched.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ScheduleError {
     /// The path is relative, or inside the data directory.
     #[error("the backup folder must be an absolute path outside the data directory")]
@@ -113,7 +111,6 @@ struct Stored {
 
 /// The state of backups (`spec/schemas/backups.json`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct BackupSchedule {
     /// The options; `None` while automatic backups are off.
     pub automatic: Option<ScheduleOptions>,

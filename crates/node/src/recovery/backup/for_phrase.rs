@@ -34,7 +34,6 @@ const SIGNATURE: &[u8; 17] = b"OurSpace backup\n\x83";
 const CIPHERTEXT: SeekFrom = SeekFrom::Start((SIGNATURE.len() + 2 + DESCRIPTOR_BYTES) as u64);
 
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum PhraseBackupError {
     #[error(
         "only your recovery phrase could open this backup, so write it down first: run `ourspace phrases`"

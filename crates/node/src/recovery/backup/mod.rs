@@ -13,7 +13,6 @@
 
 pub(crate) mod automatic;
 pub(crate) mod for_mirror;
-#[doc(hidden)]
 pub mod for_phrase;
 pub(crate) mod increments;
 mod pipe;
@@ -43,7 +42,6 @@ use crate::home::{DAMAGED, Home, HomeError, copies, held::SCHEDULED_DRAFTS};
 use crate::publishing::verify;
 
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
-#[doc(hidden)]
 pub use increments::index as index_increments;
 pub use restore::{Restored, restore, restore_from};
 

@@ -15,11 +15,11 @@ use ourspace_protocol::{
     account::Account,
     time::{Millis, parse_rfc3339, rfc3339},
 };
-use ourspace_store::{Store, StoreError, Writer};
+use ourspace_store::{Store, StoreError};
 use ourspace_wallet::{SecretKey, backup as sealed, device, keystore, successor::Successor};
 
 use super::{
-    BackupError, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, MAX_ENTRIES, Manifest, TOKENS, VERSION,
+    BackupError, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, MAX_ENTRIES, Manifest, VERSION,
     increments::Increments, pipe, republish, sync_folder,
 };
 use crate::{

@@ -52,7 +52,6 @@ struct LastImport {
 
 /// What an import from the old account added (`spec/schemas/moves-import.json`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Inherited {
     /// The posts that were added.
     pub posts: usize,

@@ -32,7 +32,6 @@ const APPLIED: &str = "succession.applied/";
 
 /// A move could not be changed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum MoveError {
     /// No move of this account is known.
     #[error("no move of {0} is known; see `ourspace moves`")]
@@ -81,7 +80,6 @@ impl From<HomeError> for MoveError {
 
 /// An account that has moved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
 pub struct MoveView {
     /// The old account.
     pub account: Account,

@@ -12,7 +12,6 @@ use crate::{
 
 /// A lack of space on the disk that holds the data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DiskProblem {
     /// Nothing more can be stored.
     Full,

@@ -96,7 +96,6 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
 }
 
 /// The same for some follows. Web feeds are left out.
-#[doc(hidden)]
 pub fn mirrors_of(
     home: &Home,
     follows: &[ourspace_store::Follow],

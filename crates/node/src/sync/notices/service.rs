@@ -155,7 +155,6 @@ impl NoticeService {
     }
 
     /// The part that fetches and serves threads.
-    #[doc(hidden)]
     #[must_use]
     pub fn threads(&self) -> Arc<ThreadSync> {
         Arc::clone(&self.threads)

@@ -57,7 +57,6 @@ pub struct Entry {
 
 impl Entry {
     /// Of two notices for an item, the one with the greater rank wins.
-    #[doc(hidden)]
     #[must_use]
     pub fn rank(&self) -> (bool, Millis, Short) {
         (self.gone, self.written, self.mark)

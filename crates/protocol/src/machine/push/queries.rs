@@ -40,12 +40,10 @@ impl<P: Copy + Ord> Push<P> {
     }
 
     /// The joined accounts that `peer` follows too.
-    #[doc(hidden)]
     pub fn shared_accounts(&self, peer: P) -> Vec<Account> {
         self.topics.shared_accounts(peer)
     }
 
-    #[doc(hidden)]
     pub fn subscribers(&self, topic: Topic) -> Vec<P> {
         self.topics.members(topic)
     }

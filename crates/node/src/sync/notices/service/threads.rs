@@ -69,7 +69,6 @@ struct State {
 }
 
 /// The client and server of `/ourspace/thread/1`.
-#[doc(hidden)]
 pub struct ThreadSync {
     home: Arc<Home>,
     mailer: Arc<dyn Mailer>,
