@@ -82,14 +82,12 @@ pub use social::{
     webfeed::WebFeed,
 };
 pub use store::Store;
-pub use tables::fold::is_unspaced;
 pub use tables::follow_modes::FollowModes;
 pub use tables::phrase::Searchable;
 pub use tables::{
     carriers::CarrierState,
     commitments::{Commitment, CommitmentOrigin},
     feed::Feed,
-    fold::fold,
     listing::{Branch, Place},
     search::{Found, Hit, Search, SearchCursor},
 };

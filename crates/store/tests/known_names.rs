@@ -75,7 +75,7 @@ fn every_label_makes_an_account_a_candidate() {
     let candidates = |text| {
         let matching = known
             .iter()
-            .filter(|one| one.may_contain(&ourspace_store::fold(text)));
+            .filter(|one| one.may_contain(&ourspace_text::fold::fold(text)));
         Vec::from_iter(matching.map(|one| one.account.0[0]))
     };
     // A Punycode name is always a candidate.

@@ -11,10 +11,16 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-platform", &[]),
     ("ourspace-media", &[]),
     ("ourspace-e2ee", &["ourspace-protocol"]),
+    ("ourspace-text", &["ourspace-protocol"]),
     ("ourspace-sqlite", &[]),
     (
         "ourspace-store",
-        &["ourspace-sqlite", "ourspace-protocol", "ourspace-e2ee"],
+        &[
+            "ourspace-sqlite",
+            "ourspace-protocol",
+            "ourspace-e2ee",
+            "ourspace-text",
+        ],
     ),
     ("ourspace-wallet", &["ourspace-protocol"]),
     ("ourspace-noise", &[]),
@@ -34,6 +40,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-store",
             "ourspace-wallet",
             "ourspace-media",
+            "ourspace-text",
         ],
     ),
     (
@@ -42,6 +49,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-protocol",
             "ourspace-wallet",
             "ourspace-media",
+            "ourspace-text",
             "ourspace-node",
         ],
     ),

@@ -13,11 +13,11 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (&["linkify"], &["ourspace-protocol"]),
     (
         &["comrak", "entities"],
-        &["ourspace-protocol", "ourspace-node"],
+        &["ourspace-protocol", "ourspace-text", "ourspace-node"],
     ),
     (
         &["caseless", "finl_unicode", "unicode-normalization"],
-        &["ourspace-protocol", "ourspace-store"],
+        &["ourspace-protocol", "ourspace-text", "ourspace-store"],
     ),
     (&["hpke", "hkdf", "argon2"], &["ourspace-e2ee"]),
     (&["chacha20"], &["ourspace-e2ee", "ourspace-social"]),
@@ -105,7 +105,10 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
         &["ourspace-tor"],
     ),
-    (&["quick-xml"], &["ourspace-node", "ourspace-platform"]),
+    (
+        &["quick-xml"],
+        &["ourspace-text", "ourspace-node", "ourspace-platform"],
+    ),
     (
         &["rustix", "windows-sys"],
         &["ourspace-platform", "ourspace-testkit"],

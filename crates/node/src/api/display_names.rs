@@ -4,7 +4,8 @@
 //! exact match does not beat a partial one. Payments never accept display names.
 
 use ourspace_protocol::account::Account;
-use ourspace_store::{KnownName, fold};
+use ourspace_store::KnownName;
+use ourspace_text::fold::fold;
 
 use super::snapshot::Snapshot;
 use crate::reading::read::ReadError;

@@ -418,9 +418,9 @@ impl Snapshot<'_> {
         query: &str,
         limit: usize,
     ) -> Result<Vec<MessageView>, ReadError> {
-        let query = ourspace_store::fold(query);
+        let query = ourspace_text::fold::fold(query);
         let found = self.reader.private()?.find_messages(limit, |one| {
-            let text = ourspace_store::fold(&one.text);
+            let text = ourspace_text::fold::fold(&one.text);
             query.split_whitespace().all(|word| text.contains(word))
                 && !self.is_hidden(one.peer).unwrap_or(true)
         })?;

@@ -4,11 +4,9 @@ use ourspace_protocol::feed::{
     markdown::note_html,
     model::{Item, ItemId},
 };
+use ourspace_text::short_text::{Syntax, as_typed};
 
-use crate::{
-    foreign::text::plain,
-    publishing::short_text::{Syntax, as_typed},
-};
+use crate::foreign::text::plain;
 
 /// Markdown that renders as this text. Indentation becomes no-break spaces.
 #[must_use]

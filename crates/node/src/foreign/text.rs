@@ -4,9 +4,8 @@ use ourspace_protocol::{
     feed::{markdown, model::Item},
     web_links::{self, WebLink},
 };
+use ourspace_text::html::{self, Urls};
 use unicode_segmentation::UnicodeSegmentation as _;
-
-use crate::publishing::html::{self, Urls};
 
 /// Mastodon counts every link as this many characters.
 const LINK_CHARS: usize = 23;

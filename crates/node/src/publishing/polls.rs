@@ -8,10 +8,9 @@ use ourspace_protocol::{
     },
     time::{MAX_MILLIS, Millis},
 };
+use ourspace_text::markdown_source::escape;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::publishing::markdown_source::escape;
 
 pub(crate) const FIELD: &str = "poll";
 /// The field with the choice of an encrypted vote, which is a like.

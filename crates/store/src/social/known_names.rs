@@ -3,9 +3,10 @@
 use std::{collections::BTreeMap, sync::PoisonError};
 
 use ourspace_protocol::{account::Account, foreign::Network};
+use ourspace_text::fold::fold;
 use rusqlite::params;
 
-use crate::{db::reader::Reader, error::StoreError, social::notices::most, tables::fold::fold};
+use crate::{db::reader::Reader, error::StoreError, social::notices::most};
 
 /// The names of an account.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,7 +9,6 @@ pub(crate) mod dir_blocks;
 pub(crate) mod dir_codec;
 pub(crate) mod edges;
 pub(crate) mod feed;
-pub(crate) mod fold;
 pub(crate) mod follow_modes;
 pub(crate) mod item_indexes;
 pub(crate) mod item_writes;

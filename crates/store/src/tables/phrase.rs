@@ -4,8 +4,7 @@ use std::cell::OnceCell;
 
 use finl_unicode::categories::CharacterCategories as _;
 use ourspace_protocol::feed::model::Item;
-
-use crate::tables::fold::{Tokens, fold_tag};
+use ourspace_text::fold::{Tokens, fold_tag};
 
 /// The fields of a post that its author wrote.
 pub(crate) fn fields(item: &Item) -> impl Iterator<Item = &String> {

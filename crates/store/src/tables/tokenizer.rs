@@ -8,14 +8,12 @@ use std::fmt::Write;
 
 use finl_unicode::categories::CharacterCategories as _;
 use ourspace_protocol::{account::Account, feed::model::Item};
+use ourspace_text::fold::{Tokens, fold_tag};
 use rusqlite::Connection;
 
 use crate::{
     error::StoreError,
-    tables::{
-        fold::{Tokens, fold_tag},
-        phrase::{Phrase, fields},
-    },
+    tables::phrase::{Phrase, fields},
 };
 
 /// Index format version. Increment it whenever [`indexed`] changes, so that existing databases are

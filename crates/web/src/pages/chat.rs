@@ -15,8 +15,8 @@ use ourspace_node::{
     messages::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
-    publishing::direction,
 };
+use ourspace_text::direction;
 
 use ourspace_protocol::{
     time::{parse_rfc3339, rfc3339},

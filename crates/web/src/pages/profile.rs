@@ -6,7 +6,6 @@ use askama::Template;
 use axum::extract::{Path, Query};
 use ourspace_node::{
     api::{AccountQuery, Follow, Subject, Who},
-    publishing::direction,
     sync::addresses::{FeedAddress, Network},
 };
 use ourspace_protocol::{
@@ -16,6 +15,7 @@ use ourspace_protocol::{
         model::{Followee, Item, ItemId, Kind, Profile, Target},
     },
 };
+use ourspace_text::direction;
 use serde::Deserialize;
 
 use super::{

@@ -12,7 +12,7 @@ use ourspace_node::{
     communities::of_audience,
     foreign::{CopyState, CopyView},
     people::starter_pack::StarterPack,
-    publishing::{direction, events},
+    publishing::events,
     reading::read::ReadError,
     sync::{
         notices::Echo,
@@ -30,6 +30,7 @@ use ourspace_protocol::{
     },
     time::{Millis, rfc3339},
 };
+use ourspace_text::direction;
 
 use super::emoji::with_emoji;
 use super::{

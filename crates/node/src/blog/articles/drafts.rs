@@ -122,8 +122,7 @@ impl ArticleDraft {
             .find(|one| one.file.path == fields.cover);
         let content = Content {
             title: item.title.clone()?,
-            text: crate::publishing::autolink::without_markup(&item.text)
-                .replace("\n\n\\[^", "\n\n[^"),
+            text: ourspace_text::autolink::without_markup(&item.text).replace("\n\n\\[^", "\n\n[^"),
             cover_alt: cover.map(|cover| cover.alt.clone()).unwrap_or_default(),
             fields,
             tags: item.labels.tags.clone(),

@@ -13,6 +13,7 @@ use ourspace_protocol::{
     limits,
     time::Millis,
 };
+use ourspace_text::markdown_source;
 use percent_encoding::percent_decode_str;
 
 use super::{
@@ -26,7 +27,6 @@ use crate::publishing::{
         dates, dialect_of,
         document::{self, Dialect, Document},
     },
-    markdown_source,
 };
 
 const MAX_BYTES: u64 = 4 * limits::TEXT_BYTES as u64;

@@ -8,9 +8,9 @@ use ourspace_protocol::feed::{
     model::Item,
     text::push_href,
 };
+use ourspace_text::html::{decode, replace};
 
 use super::{fields::slugify, highlight::highlight, math::typeset};
-use crate::publishing::html::{decode, replace};
 
 /// Renders an item for a page whose `h1` is its title. Image paths are relative to the tree root.
 #[must_use]
@@ -112,7 +112,7 @@ mod tests {
     use ourspace_protocol::feed::model::ItemId;
 
     use super::*;
-    use crate::publishing::markdown_source::keep_footnotes;
+    use ourspace_text::markdown_source::keep_footnotes;
 
     fn item(text: &str) -> Item {
         Item::new(ItemId([0; 10]), 0, keep_footnotes(text))

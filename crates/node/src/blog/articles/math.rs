@@ -4,8 +4,7 @@ use std::thread;
 
 use math_core::{LatexToMathML, MathDisplay};
 use ourspace_protocol::feed::text::push_escaped;
-
-use crate::publishing::html::{self, Token};
+use ourspace_text::html::{self, Token};
 
 /// How the frozen renderer shows formulas.
 const FORMS: [(&str, &str, MathDisplay); 2] = [
@@ -98,7 +97,7 @@ mod tests {
     use ourspace_protocol::feed::markdown::note_html;
 
     use super::*;
-    use crate::publishing::formulas::{block, inline};
+    use ourspace_text::formulas::{block, inline};
 
     #[test]
     fn formulas_are_typeset_and_their_text_stays_text() {

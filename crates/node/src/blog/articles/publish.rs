@@ -15,6 +15,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::{Reader, Stage, Writer};
+use ourspace_text::{formulas, markdown_source};
 
 use super::{
     drafts::{self, ArticleDraft, Content},
@@ -27,9 +28,7 @@ use crate::{
     publishing::{
         attach::Attacher,
         compose::{self, Draft, Posted, Syntax},
-        formulas,
         import::article,
-        markdown_source,
         publish::{PublishError, When, publish_as},
         reply_policy::{self, ReplyPolicy},
     },

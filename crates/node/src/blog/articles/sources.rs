@@ -15,6 +15,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::{Reader, Writer};
+use ourspace_text::markdown_source::map_images;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -23,8 +24,8 @@ use super::{
     file::ArticleFile,
     publish::{slug_of, with_slug},
 };
+use crate::publishing::compose::Posted;
 use crate::publishing::import::slug_of_path;
-use crate::publishing::{compose::Posted, markdown_source::map_images};
 
 const SETTING: &str = "articles.sources";
 

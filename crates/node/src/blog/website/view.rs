@@ -9,13 +9,14 @@ use ourspace_protocol::{
     },
     time::rfc3339,
 };
+use ourspace_text::direction;
 use percent_encoding::{CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::{
     content::{CALENDAR, FEED, RSS, Story, Website, event_path, tag_path},
     previews::first_image,
 };
-use crate::{blog::articles, publishing::direction};
+use crate::blog::articles;
 
 /// A path as part of a URL. Paths hold no reserved ASCII characters.
 pub(super) fn encoded(path: &str) -> String {

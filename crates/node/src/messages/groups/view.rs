@@ -4,7 +4,8 @@ use ourspace_protocol::{
     account::Account, feed::clean, host::invitation::Denial, limits, time::Millis, tox::Peer,
     web_links,
 };
-use ourspace_store::{Reader, fold, is_unspaced};
+use ourspace_store::Reader;
+use ourspace_text::fold::{fold, is_unspaced};
 use schemars::JsonSchema;
 use serde::Serialize;
 

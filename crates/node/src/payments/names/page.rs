@@ -1,8 +1,7 @@
 //! Finds the accounts that a home page links to.
 
 use ourspace_protocol::{account::Account, link::Link, payment::PaymentRequest};
-
-use crate::publishing::html::{Token, tokens};
+use ourspace_text::html::{Token, tokens};
 
 /// The most tags that are read, and the most accounts that are returned.
 const MAX_TAGS: usize = 20_000;

@@ -119,7 +119,7 @@ pub struct Edit {
     /// A new limit on replies.
     pub replies: Option<crate::publishing::reply_policy::ReplyPolicy>,
     /// How `text` is written.
-    pub syntax: crate::publishing::short_text::Syntax,
+    pub syntax: ourspace_text::short_text::Syntax,
 }
 
 /// An item that was published.

@@ -10,6 +10,7 @@ use ourspace_protocol::{
     },
     time::{Millis, rfc3339},
 };
+use ourspace_text::short_text::Syntax;
 
 use super::{
     ARTICLE_FIELD,
@@ -23,7 +24,6 @@ use crate::{
         polls::{self, Poll},
         publish::{PublishError, publish},
         reply_policy::{self, ReplyPolicy},
-        short_text::Syntax,
     },
 };
 

@@ -8,8 +8,9 @@ use ourspace_protocol::{
     limits,
     time::{MAX_MILLIS, Millis, rfc3339},
 };
+use ourspace_text::short_text;
 
-use crate::publishing::{publish::PublishError, short_text};
+use crate::publishing::publish::PublishError;
 
 /// Normalizes Markdown, and checks its size.
 pub(super) fn text(text: &str) -> Result<String, PublishError> {

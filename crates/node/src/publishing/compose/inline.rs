@@ -7,7 +7,7 @@ use ourspace_protocol::{
     feed::markdown::{note_html, plain_text_of_html},
     name::Name,
 };
-use ourspace_store::is_unspaced;
+use ourspace_text::fold::is_unspaced;
 use unicode_ident::is_xid_continue;
 
 use crate::publishing::publish::PublishError;

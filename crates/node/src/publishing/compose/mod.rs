@@ -31,7 +31,7 @@ pub(crate) use post::{hide_placeholders, new_item, post_then, published_in, reme
 pub use post::{post, preview, published};
 pub use profile::{ProfileEdit, edit_profile};
 
-pub use super::short_text::{Syntax, as_typed, unescaped};
+pub use ourspace_text::short_text::{Syntax, as_typed, unescaped};
 
 /// The extension field that makes a post an article.
 pub(crate) const ARTICLE_FIELD: &str = "article";

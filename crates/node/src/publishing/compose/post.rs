@@ -11,6 +11,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::{Feed, Stage};
+use ourspace_text::short_text::Syntax;
 
 use super::{
     draft::{Draft, Key, Posted, Relation},
@@ -24,7 +25,6 @@ use crate::{
     publishing::{
         mailbox::find_item,
         publish::{PublishError, When, publish_as},
-        short_text::Syntax,
     },
     reading::read::ReadError,
 };

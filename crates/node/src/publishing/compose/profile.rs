@@ -11,14 +11,12 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::Stage;
+use ourspace_text::short_text::Syntax;
 
 use super::fit;
 use crate::{
     home::Home,
-    publishing::{
-        publish::{PublishError, Published, publish_with},
-        short_text::Syntax,
-    },
+    publishing::publish::{PublishError, Published, publish_with},
 };
 
 /// Changes to the profile. `None` leaves a field unchanged, and an empty value clears it.

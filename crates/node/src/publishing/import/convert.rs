@@ -16,6 +16,7 @@ use ourspace_protocol::{
     limits,
     time::Millis,
 };
+use ourspace_text::{autolink, formulas};
 
 use super::{
     article,
@@ -27,7 +28,6 @@ use super::{
     report::Tally,
     scope::everywhere,
 };
-use crate::publishing::{autolink, formulas};
 
 /// A converted post whose files and parent are not yet resolved.
 #[derive(Debug)]

@@ -2,13 +2,12 @@
 //! empty elements, with the content as JSON in `data-attrs`.
 
 use ourspace_protocol::foreign::{array, optional, string};
-use quick_xml::escape::escape;
-use serde_json::Value;
-
-use crate::publishing::{
+use ourspace_text::{
     formulas,
     html::{self, Token},
 };
+use quick_xml::escape::escape;
+use serde_json::Value;
 
 /// Fills such elements with ordinary HTML.
 pub(super) fn expand(source: &str) -> String {

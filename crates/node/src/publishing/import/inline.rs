@@ -1,6 +1,7 @@
 //! The images within an article's text. They become attachments and keep their place.
 
 use ourspace_protocol::{feed::model::Item, limits};
+use ourspace_text::{autolink, markdown_source::map_images};
 use percent_encoding::percent_decode_str;
 
 use super::{
@@ -11,7 +12,6 @@ use super::{
     report::Tally,
     vault::Vault,
 };
-use crate::publishing::{autolink, markdown_source::map_images};
 
 /// The destination of an image until its file is attached.
 fn marker(at: usize) -> String {

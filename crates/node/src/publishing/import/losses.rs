@@ -3,14 +3,14 @@
 use std::collections::HashSet;
 
 use ourspace_protocol::feed::markdown::note_html;
-use ourspace_store::fold;
-use percent_encoding::percent_decode_str;
-
-use super::{links::UNKNOWN_SITE, metadata::normalized};
-use crate::publishing::{
+use ourspace_text::fold::fold;
+use ourspace_text::{
     html::{self, Tag, Token},
     markdown_source::map_images,
 };
+use percent_encoding::percent_decode_str;
+
+use super::{links::UNKNOWN_SITE, metadata::normalized};
 
 /// The most searches through the result, for pieces that it does not have in the same form.
 const MAX_SEARCHES: usize = 500;

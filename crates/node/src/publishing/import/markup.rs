@@ -14,13 +14,13 @@ use htmd::{
     options::{BulletListMarker, Options},
 };
 use ourspace_protocol::{feed::markdown::is_safe_link, web_links};
-use url::Url;
-
-use super::plain;
-use crate::publishing::{
+use ourspace_text::{
     html::{self, Urls},
     markdown_source,
 };
+use url::Url;
+
+use super::plain;
 
 /// Maximum nesting depth, checked by tag count and in the tree. Both the parser's and the tree
 /// walker's stacks grow with it. Real pages stay below 30.

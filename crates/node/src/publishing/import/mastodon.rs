@@ -16,6 +16,7 @@ use ourspace_protocol::{
     },
     limits,
 };
+use ourspace_text::html::{self, Urls};
 use serde_json::{Map, Value};
 
 use super::{
@@ -28,7 +29,6 @@ use super::{
     json,
     persona::Persona,
 };
-use crate::publishing::html::{self, Urls};
 
 pub(super) const NAME: &str = "Mastodon";
 /// Fields that say nothing about the audience, or that are read here.

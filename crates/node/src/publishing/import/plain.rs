@@ -3,8 +3,7 @@
 use std::{borrow::Cow, collections::HashSet};
 
 use ourspace_protocol::web_links;
-
-use crate::publishing::html::{self, Urls};
+use ourspace_text::html::{self, Urls};
 
 /// Escapes text so that Markdown renders it literally, line by line. Removes indentation, which
 /// would start a code block, and leaves URLs intact.

@@ -427,7 +427,7 @@ pub(super) fn unescaped(value: &str) -> String {
     if !value.contains('&') {
         return value.to_owned();
     }
-    quick_xml::escape::unescape_with(value, crate::publishing::html::named_entity)
+    quick_xml::escape::unescape_with(value, ourspace_text::html::named_entity)
         .map_or_else(|_| value.to_owned(), Into::into)
 }
 

@@ -4,14 +4,12 @@ use ourspace_protocol::{
     feed::{clean, markdown::is_safe_link},
     seams::{Web, WebAsk},
 };
+use ourspace_text::html::{self, Token, Urls};
 use serde::{Deserialize, Serialize};
 use url::Url;
 
 use super::page_head::PageHead;
-use crate::publishing::{
-    html::{self, Token, Urls},
-    import::headline,
-};
+use crate::publishing::import::headline;
 
 /// The most bytes of a page that are read in search of the end of its head.
 const BYTES: u64 = 4 << 20;

@@ -2,9 +2,8 @@
 //!
 //! Scans start tags only, without building a DOM.
 
+use ourspace_text::html::{Tag, Token, tokens};
 use url::Url;
-
-use crate::publishing::html::{Tag, Token, tokens};
 
 /// Maximum bytes of a page to scan; feed links are near the start.
 const BYTES: usize = 512 * 1024;

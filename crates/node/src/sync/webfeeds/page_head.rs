@@ -1,11 +1,9 @@
 //! Collects the head of an HTML page from a stream, without its scripts, styles and comments.
 
 use encoding_rs::Encoding;
+use ourspace_text::html::{self, Token};
 
-use crate::publishing::{
-    html::{self, Token},
-    import::charset::Charset,
-};
+use crate::publishing::import::charset::Charset;
 
 /// The most bytes that are kept.
 const MAX_KEPT: usize = 1 << 20;

@@ -4,10 +4,9 @@ use ourspace_protocol::{
     feed::markdown::note_html,
     foreign::{array, optional, string},
 };
+use ourspace_text::markdown_source::without_comments;
 use quick_xml::escape::escape;
 use serde_json::Value;
-
-use crate::publishing::markdown_source::without_comments;
 
 pub(super) const PAYWALL: &str = "<!--members-only-->";
 /// The size limit of the HTML. Mobiledoc refers to cards and links by index, so a small document can expand hugely.

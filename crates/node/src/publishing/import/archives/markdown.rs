@@ -7,24 +7,22 @@ use std::{
 };
 
 use ourspace_protocol::time::Millis;
+use ourspace_text::markdown_source::{escape, keep_footnotes, map_images};
 
 use super::{
     read::{ancestors, split, text},
     site_rules::{Generator, SiteRules, enclosing_site, is_index},
 };
-use crate::publishing::{
-    import::{
-        article,
-        audience::{self, Restriction},
-        collector::Collector,
-        dates,
-        document::{self, DATE, Dialect, Document},
-        draft::{Draft, SourceFile, Text},
-        error::ImportError,
-        metadata::Metadata,
-        vault::Vault,
-    },
-    markdown_source::{escape, keep_footnotes, map_images},
+use crate::publishing::import::{
+    article,
+    audience::{self, Restriction},
+    collector::Collector,
+    dates,
+    document::{self, DATE, Dialect, Document},
+    draft::{Draft, SourceFile, Text},
+    error::ImportError,
+    metadata::Metadata,
+    vault::Vault,
 };
 
 const UNSHOWN_FOLDERS: [&str; 8] = [

@@ -6,10 +6,10 @@ use ourspace_protocol::{
     foreign::{array, string},
     time::Millis,
 };
+use ourspace_text::html;
 use serde_json::Value;
 
 use super::read::{self, each, split};
-use crate::publishing::html;
 use crate::publishing::import::{
     audience::{self, Restriction},
     collector::Collector,

@@ -6,17 +6,17 @@ mod template;
 
 use jiff::tz::TimeZone;
 use ourspace_protocol::{feed::markdown::note_html, time::Millis};
+use ourspace_text::{
+    formulas,
+    html::{self, Token, Urls},
+    markdown_source,
+};
 
 pub(crate) use self::template::Dialect;
 use super::{
     audience::{self, Restriction},
     dates, losses,
     metadata::Metadata,
-};
-use crate::publishing::{
-    formulas,
-    html::{self, Token, Urls},
-    markdown_source,
 };
 
 const COVER: &str = "cover image coverimage featuredimage featureimage heroimage";

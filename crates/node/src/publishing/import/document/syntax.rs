@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 
 use comrak::nodes::NodeValue;
-
-use crate::publishing::{
+use ourspace_text::{
     html::{self, Token},
-    import::{links::UNKNOWN_SITE, markup::Converter, metadata::is_in},
     markdown_source::{escape, replace_outside_code, rewrite},
 };
+
+use crate::publishing::import::{links::UNKNOWN_SITE, markup::Converter, metadata::is_in};
 
 const IMAGE_BYTES: usize = 2000;
 /// The elements that are converted. Anything else may be text, such as `Vec<String>`.

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use crate::publishing::{
-    import::{
-        audience::{self, Restriction},
-        metadata::is_in,
-    },
-    markdown_source::{escape, line_prefix, replace_outside_code},
+use ourspace_text::markdown_source::{escape, line_prefix, replace_outside_code};
+
+use crate::publishing::import::{
+    audience::{self, Restriction},
+    metadata::is_in,
 };
 
 /// The maximum length of a tag.

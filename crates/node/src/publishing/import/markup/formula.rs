@@ -7,9 +7,9 @@ use htmd::{
     element_handler::{HandlerResult, Handlers},
 };
 use markup5ever_rcdom::NodeData;
+use ourspace_text::formulas;
 
 use super::{super::plain, attribute, in_line, table::tag};
-use crate::publishing::formulas;
 
 /// `<sup>` and `<sub>`.
 #[expect(clippy::needless_pass_by_value, reason = "the signature of a handler")]

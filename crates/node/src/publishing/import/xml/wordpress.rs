@@ -2,18 +2,16 @@
 //! editor's text, before plugins have hidden anything.
 
 use ourspace_protocol::foreign::{array, string};
+use ourspace_text::html::{self, Token};
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use crate::publishing::{
-    html::{self, Token},
-    import::{
-        article,
-        audience::{self, Restriction},
-        document::private_mark,
-        draft::{Draft, Text},
-        metadata::is_in,
-    },
+use crate::publishing::import::{
+    article,
+    audience::{self, Restriction},
+    document::private_mark,
+    draft::{Draft, Text},
+    metadata::is_in,
 };
 
 /// Shortcodes that are known to show what they enclose.

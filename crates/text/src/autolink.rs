@@ -11,7 +11,7 @@ use super::markdown_source;
 const EMPHASIS_BYTES: usize = 500;
 
 /// The Markdown text, with those links marked up.
-pub(crate) fn mark_up(text: &str) -> Cow<'_, str> {
+pub fn mark_up(text: &str) -> Cow<'_, str> {
     let mut links = web_links::find(text);
     links.retain(|link| needs_markup(text, link));
     if links.is_empty() {
@@ -40,7 +40,7 @@ pub(crate) fn mark_up(text: &str) -> Cow<'_, str> {
 }
 
 /// A published text with its bare domains as they were typed, if publishing marks them up the same way again.
-pub(crate) fn without_markup(text: &str) -> String {
+pub fn without_markup(text: &str) -> String {
     let typed = markdown_source::replace_outside_code(text, &['['], |_, rest| {
         let (label, after) = rest[1..].split_at(rest[1..].find(['[', ']', ' ', '\n'])?);
         let end = after

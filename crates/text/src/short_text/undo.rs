@@ -9,7 +9,7 @@ use super::{
     marks::{SpanKind, handle_length},
     write::{GAP, push_span},
 };
-use crate::publishing::markdown_source::replace_outside_code;
+use crate::markdown_source::replace_outside_code;
 
 /// A published text without the escapes and the link markup that publishing has added.
 #[must_use]

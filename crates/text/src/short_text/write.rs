@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::marks::{Marks, Role, SpanKind};
-use crate::publishing::markdown_source::escape;
+use crate::markdown_source::escape;
 
 /// The blank line that ends a quote, a list or a table. Its space tells it from a typed one.
 pub(super) const GAP: &str = " \n";

@@ -32,7 +32,7 @@ pub enum Syntax {
 
 impl Syntax {
     /// The Markdown to publish. A text over the size limit is only normalized, to be refused later.
-    pub(crate) fn prepare(self, text: &str) -> String {
+    pub fn prepare(self, text: &str) -> String {
         let text = normalize(text);
         if text.len() > limits::TEXT_BYTES {
             return text;
@@ -45,7 +45,7 @@ impl Syntax {
     }
 
     /// The Markdown to publish for a text that replaces the published text `old`.
-    pub(crate) fn prepare_edit(self, old: &str, text: &str) -> String {
+    pub fn prepare_edit(self, old: &str, text: &str) -> String {
         let text = normalize(text);
         if self != Self::Typed {
             return self.prepare(&text);
@@ -59,7 +59,7 @@ impl Syntax {
 }
 
 /// Normalizes line breaks, and removes a byte order mark and the blank lines at both ends.
-pub(crate) fn normalize(text: &str) -> String {
+pub fn normalize(text: &str) -> String {
     let text = clean::text(text);
     let is_blank = |c: char| c.is_whitespace() || c == '\u{feff}';
     let first = text.len() - text.trim_start_matches(is_blank).len();

@@ -39,7 +39,7 @@ pub fn fold(text: &str) -> String {
 }
 
 /// A tag without differences of case and width. Accents count.
-pub(crate) fn fold_tag(tag: &str) -> impl Iterator<Item = char> {
+pub fn fold_tag(tag: &str) -> impl Iterator<Item = char> {
     // Folding leaves the dot of a Turkish capital behind.
     let tag = tag.chars().map(|c| if c == 'İ' { 'i' } else { c });
     let visible = tag.nfkd().filter(|c| !c.is_format());
@@ -90,15 +90,15 @@ pub fn is_unspaced(c: char) -> bool {
 
 /// A folded text, ready for SQLite's tokenizer.
 #[derive(Debug, Default)]
-pub(crate) struct Tokens<'t> {
+pub struct Tokens<'t> {
     /// The words in order. Every character of an unspaced script is a word.
-    pub(crate) words: Cow<'t, str>,
+    pub words: Cow<'t, str>,
     /// Every two adjacent characters of an unspaced script, which find far fewer posts than one.
-    pub(crate) bigrams: Vec<[char; 2]>,
+    pub bigrams: Vec<[char; 2]>,
 }
 
 impl<'t> Tokens<'t> {
-    pub(crate) fn of(text: &'t str) -> Self {
+    pub fn of(text: &'t str) -> Self {
         if text.is_ascii() {
             return Self {
                 words: text.into(),

@@ -19,17 +19,17 @@ const DELIMITERS: [(&str, &str); 6] = [
 ];
 
 /// A formula within a line.
-pub(crate) fn inline(tex: &str) -> String {
+pub fn inline(tex: &str) -> String {
     format!("$`{}`$", tex.trim().replace('\n', " ").replace('`', "'"))
 }
 
 /// A formula on lines of its own.
-pub(crate) fn block(tex: &str) -> String {
+pub fn block(tex: &str) -> String {
     format!("```math\n{}\n```", tex.trim().replace('`', "'"))
 }
 
 /// Turns the formulas between `$`, `$$`, `\(`, `\[` or `\begin` and their ends into code.
-pub(crate) fn protect(text: &str) -> String {
+pub fn protect(text: &str) -> String {
     replace_outside_code(text, &['$', '\\'], |before, rest| {
         let Formula {
             tex,
@@ -45,7 +45,7 @@ pub(crate) fn protect(text: &str) -> String {
 }
 
 /// An element with a formula whose TeX source is escaped already.
-pub(crate) fn element(tex: &str, is_block: bool) -> String {
+pub fn element(tex: &str, is_block: bool) -> String {
     let display = if is_block { "block" } else { "inline" };
     format!(
         "<math display={display}><annotation encoding=\"application/x-tex\">{tex}</annotation></math>"
@@ -53,7 +53,7 @@ pub(crate) fn element(tex: &str, is_block: bool) -> String {
 }
 
 /// Turns the formulas that a script would typeset in a page into elements.
-pub(crate) fn mark_up(page: &str) -> String {
+pub fn mark_up(page: &str) -> String {
     let mut out = String::with_capacity(page.len());
     let mut literal = None;
     let mut starts_block = true;

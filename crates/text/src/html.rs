@@ -14,19 +14,21 @@ const ATTRIBUTES: usize = 32;
 type Attributes = Vec<(String, String)>;
 
 /// A start tag, with its name in lower case.
-pub(crate) struct Tag {
-    pub(crate) name: String,
-    pub(crate) attributes: Attributes,
+#[derive(Debug)]
+pub struct Tag {
+    pub name: String,
+    pub attributes: Attributes,
 }
 
 impl Tag {
-    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+    pub fn get(&self, name: &str) -> Option<&str> {
         let found = self.attributes.iter().find(|(known, _)| known == name)?;
         Some(found.1.trim())
     }
 }
 
-pub(crate) enum Token {
+#[derive(Debug)]
+pub enum Token {
     Start(Tag),
     End(String),
     Text,
@@ -35,7 +37,7 @@ pub(crate) enum Token {
 }
 
 /// The tokens of a document, each with its source.
-pub(crate) fn tokens(mut html: &str) -> impl Iterator<Item = (Token, &str)> {
+pub fn tokens(mut html: &str) -> impl Iterator<Item = (Token, &str)> {
     std::iter::from_fn(move || {
         let first = html.chars().next()?.len_utf8();
         let (token, rest) = markup(html).unwrap_or_else(|| {
@@ -83,14 +85,14 @@ fn markup(html: &str) -> Option<(Token, &str)> {
 }
 
 /// Whether plain text spells out the URLs of labelled links.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Urls {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Urls {
     Omitted,
     Shown,
 }
 
 /// The text of a document, with its paragraphs, list markers and table cells.
-pub(crate) fn text(html: &str, urls: Urls) -> String {
+pub fn text(html: &str, urls: Urls) -> String {
     let mut out = String::with_capacity(html.len());
     let mut link = None;
     let mut lists = Vec::<Option<u64>>::new();
@@ -183,7 +185,7 @@ fn is_shown(url: &str, label: &str) -> bool {
 }
 
 /// Replaces the text from each `open` to the next `close`, unless `change` returns `None`.
-pub(crate) fn replace<'h>(
+pub fn replace<'h>(
     mut html: &'h str,
     open: &str,
     close: &str,
@@ -204,7 +206,7 @@ pub(crate) fn replace<'h>(
 }
 
 /// Decodes character references.
-pub(crate) fn decode(mut rest: &str) -> String {
+pub fn decode(mut rest: &str) -> String {
     let mut out = String::with_capacity(rest.len());
     while let Some(at) = rest.find('&') {
         out.push_str(&rest[..at]);
@@ -240,7 +242,7 @@ fn entity(out: &mut String, text: &str) -> Option<usize> {
 
 /// The text of an entity, given without its `&` and `;`. quick-xml's table of HTML entities has wrong code points,
 /// such as that of `&oelig;`.
-pub(crate) fn named_entity(name: &str) -> Option<&'static str> {
+pub fn named_entity(name: &str) -> Option<&'static str> {
     static ALL: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
         let all = entities::ENTITIES.iter();
         all.filter_map(|one| {

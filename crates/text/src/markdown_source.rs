@@ -9,13 +9,13 @@ use comrak::{
 };
 
 use ourspace_protocol::feed::markdown::is_safe_link;
-pub(crate) use ourspace_protocol::feed::text::escape_markdown as escape;
+pub use ourspace_protocol::feed::text::escape_markdown as escape;
 
 /// A part of the source, and its replacement.
 type Replacement = (Range<usize>, String);
 
 /// The frozen renderer's dialect.
-pub(crate) fn dialect() -> Options<'static> {
+pub fn dialect() -> Options<'static> {
     let mut options = Options::default();
     options.extension.table = true;
     options.extension.autolink = true;
@@ -25,11 +25,7 @@ pub(crate) fn dialect() -> Options<'static> {
 }
 
 /// Parses a text, unless that is too expensive.
-pub(crate) fn parse<'a>(
-    arena: &'a Arena<'a>,
-    text: &str,
-    options: &Options<'_>,
-) -> Option<Node<'a>> {
+pub fn parse<'a>(arena: &'a Arena<'a>, text: &str, options: &Options<'_>) -> Option<Node<'a>> {
     let budget = Cell::new(64 + text.len() / 16);
     let is_exhausted = || budget.replace(budget.get().saturating_sub(1)) == 0;
     try_parse_document(arena, text, options, &is_exhausted).ok()
@@ -66,7 +62,7 @@ fn walk(text: &str, options: &Options<'_>, mut visit: impl FnMut(Node<'_>, Range
 }
 
 /// The places of the text outside code, links and images, in order.
-pub(crate) fn prose(text: &str) -> Vec<Range<usize>> {
+pub fn prose(text: &str) -> Vec<Range<usize>> {
     let mut options = dialect();
     options.extension.autolink = false;
     let mut ranges = Vec::new();
@@ -81,7 +77,7 @@ pub(crate) fn prose(text: &str) -> Vec<Range<usize>> {
 
 /// Calls `replace` at each of the ASCII `marks` outside code, with the text before and from there.
 /// It returns the number of bytes to replace, and their replacement.
-pub(crate) fn replace_outside_code(
+pub fn replace_outside_code(
     text: &str,
     marks: &[char],
     mut replace: impl FnMut(&str, &str) -> Option<(usize, String)>,
@@ -117,14 +113,14 @@ pub(crate) fn replace_outside_code(
 }
 
 /// The indentation and quote marks before a position, if nothing else precedes it on its line.
-pub(crate) fn line_prefix(before: &str) -> Option<&str> {
+pub fn line_prefix(before: &str) -> Option<&str> {
     let rest = before.trim_end_matches([' ', '\t', '>']);
     (rest.is_empty() || rest.ends_with('\n')).then(|| &before[rest.len()..])
 }
 
 /// Applies the replacements that `visit` makes for each node. Text that is too expensive to parse
 /// stays as it is.
-pub(crate) fn rewrite(
+pub fn rewrite(
     text: &str,
     mut visit: impl FnMut(Node<'_>, Range<usize>, &mut Vec<Replacement>),
 ) -> String {
@@ -155,7 +151,7 @@ fn is_footnote(line: &str) -> bool {
 }
 
 /// Escapes what Markdown would take for markup in ordinary text: `2*3*4`, `__init__`, `a[0](x)`, `>50%`.
-pub(crate) fn keep_literals(text: &str) -> String {
+pub fn keep_literals(text: &str) -> String {
     // Once a pair of marks is escaped, others may pair up.
     const PASSES: usize = 4;
     let mut text = keep_backslashes(text);
@@ -252,7 +248,7 @@ fn keep_backslashes(text: &str) -> String {
 }
 
 /// Removes HTML comments and `[//]: #` lines, except in code.
-pub(crate) fn without_comments(text: &str) -> String {
+pub fn without_comments(text: &str) -> String {
     let last_end = text.rfind("-->").unwrap_or(0);
     replace_outside_code(text, &['<', '['], |before, rest| {
         let length = if rest.starts_with("<!--") && before.len() < last_end {
@@ -267,7 +263,7 @@ pub(crate) fn without_comments(text: &str) -> String {
 }
 
 /// Warnings about markup that other programs render, and this one does not.
-pub(crate) fn unsupported(text: &str) -> BTreeSet<&'static str> {
+pub fn unsupported(text: &str) -> BTreeSet<&'static str> {
     let mut found = BTreeSet::new();
     rewrite(text, |node, _, _| {
         found.extend(match &node.data().value {
@@ -285,7 +281,7 @@ pub(crate) fn unsupported(text: &str) -> BTreeSet<&'static str> {
 
 /// Makes each footnote a paragraph that starts with `\[^`. The renderer has no footnotes, and would
 /// drop one that looks like a link definition.
-pub(crate) fn keep_footnotes(text: &str) -> String {
+pub fn keep_footnotes(text: &str) -> String {
     rewrite(text, |node, range, replacements| {
         if !matches!(node.data().value, NodeValue::Paragraph) {
             return;
@@ -324,7 +320,7 @@ pub(crate) fn keep_footnotes(text: &str) -> String {
 }
 
 /// Joins the wrapped lines of paragraphs, because the renderer keeps every line break.
-pub(crate) fn unwrap_lines(text: &str) -> String {
+pub fn unwrap_lines(text: &str) -> String {
     rewrite(text, |node, range, replacements| {
         if matches!(node.data().value, NodeValue::SoftBreak)
             && let Some((rest, next)) = text[range.start..].split_once('\n')
@@ -345,10 +341,7 @@ pub(crate) fn unwrap_lines(text: &str) -> String {
 }
 
 /// Passes each image's destination and alt text to `relocate`, which may return a new destination.
-pub(crate) fn map_images(
-    text: &str,
-    mut relocate: impl FnMut(&str, &str) -> Option<String>,
-) -> String {
+pub fn map_images(text: &str, mut relocate: impl FnMut(&str, &str) -> Option<String>) -> String {
     let mut done = 0;
     rewrite(text, |node, range, replacements| {
         let NodeValue::Image(image) = &node.data().value else {
