@@ -5,7 +5,7 @@ use std::{ops::ControlFlow, path::Path};
 use crate::filled::{files, id, item};
 use crate::setup::Setup;
 use ourspace_node::publishing::{
-    import::{ImportError, Options, Source, import},
+    import::{ImportError, Options, Source, SourceError, import},
     publish::publish,
     site::{ExportError, Exported, export},
 };
@@ -182,7 +182,10 @@ fn importing_single_file_of_own_export_is_rejected() {
         let source = Source::Path(&path);
         let options = Options::default();
         let refused = import(&setup.home, NOW + 2, source, options, &mut |_| {}).unwrap_err();
-        assert!(matches!(refused, ImportError::OwnPart), "{name}: {refused}");
+        assert!(
+            matches!(refused, ImportError::Source(SourceError::OwnPart)),
+            "{name}: {refused}"
+        );
     }
     assert_eq!(setup.state(), before);
 }

@@ -12,6 +12,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-media", &[]),
     ("ourspace-e2ee", &["ourspace-protocol"]),
     ("ourspace-text", &["ourspace-protocol"]),
+    ("ourspace-import", &["ourspace-protocol", "ourspace-text"]),
     ("ourspace-sqlite", &[]),
     (
         "ourspace-store",
@@ -41,6 +42,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-wallet",
             "ourspace-media",
             "ourspace-text",
+            "ourspace-import",
         ],
     ),
     (

@@ -52,11 +52,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (&["image"], &["ourspace-media", "ourspace"]),
     (
         &["feed-rs", "htmd", "zip", "tar", "csv", "rlibphonenumber"],
-        &["ourspace-node"],
+        &["ourspace-import", "ourspace-node"],
     ),
     (
         &["flate2"],
         &[
+            "ourspace-import",
             "ourspace-node",
             "ourspace-media",
             "ourspace-http",
@@ -107,7 +108,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     ),
     (
         &["quick-xml"],
-        &["ourspace-text", "ourspace-node", "ourspace-platform"],
+        &[
+            "ourspace-text",
+            "ourspace-import",
+            "ourspace-node",
+            "ourspace-platform",
+        ],
     ),
     (
         &["rustix", "windows-sys"],

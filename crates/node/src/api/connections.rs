@@ -1,6 +1,7 @@
 //! Connecting accounts on Bluesky, Mastodon and Nostr.
 
 use data_encoding::HEXLOWER;
+use ourspace_import::remote::Sanitizer;
 use ourspace_protocol::{
     feed::model::Link,
     foreign::Person,
@@ -16,7 +17,7 @@ use crate::{
         files, people,
         runtime::Authorization,
     },
-    publishing::{compose::ProfileEdit, import::remote::Sanitizer},
+    publishing::compose::ProfileEdit,
     reading::read::ReadError,
     sync::services::Offline,
 };

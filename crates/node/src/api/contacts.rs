@@ -54,7 +54,7 @@ impl Node {
         file: &[u8],
         region: Option<Region>,
     ) -> Result<ImportReport, ContactError> {
-        if crate::publishing::import::follow_list::is_meant(file) {
+        if ourspace_import::follow_list::is_meant(file) {
             return Err(ContactError::Other("this is Mastodon's list of follows, not an address book; follow them with `ourspace import FILE`, or under Import and export".to_owned()));
         }
         let region = self.region(region)?;

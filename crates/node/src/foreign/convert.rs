@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ourspace_e2ee::post::PostId;
+use ourspace_import::remote::Sanitizer;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -14,10 +15,7 @@ use ourspace_protocol::{
     limits,
 };
 
-use crate::{
-    publishing::import::remote::Sanitizer,
-    sync::webfeeds::{CARD, Card},
-};
+use crate::sync::webfeeds::{CARD, Card};
 
 /// The folder of files that are downloaded on demand. Their names are hashes of their URLs.
 pub(crate) const REMOTE_FOLDER: &str = "media/1970/01/";

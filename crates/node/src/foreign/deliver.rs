@@ -4,6 +4,7 @@
 //! or event. A Mastodon server forgets idempotency keys after an hour, or ignores them, so a retry
 //! first looks for the post among the user's newest.
 
+use ourspace_import::remote::Sanitizer;
 use ourspace_protocol::{
     backoff::Backoff,
     feed::{
@@ -24,7 +25,7 @@ use super::{
     plan::{self, Destination, Part},
     text, uploads,
 };
-use crate::publishing::{import::remote::Sanitizer, reply_policy::ReplyPolicy};
+use crate::publishing::reply_policy::ReplyPolicy;
 
 /// The delay after a failure is two seconds at first.
 const BACKOFF: Backoff = Backoff::from_millis(1_000, 300_000);

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use ourspace_e2ee::post::PostId;
+use ourspace_import::remote::Sanitizer;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -23,7 +24,6 @@ use super::{
     error::Result,
     mutes, people,
 };
-use crate::publishing::import::remote::Sanitizer;
 
 /// The most posts of a page, and the largest remote reference in bytes.
 const MAX_POSTS: usize = 600;

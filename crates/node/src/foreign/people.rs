@@ -1,5 +1,6 @@
 //! People on other networks: their profiles, follows and OurSpace accounts.
 
+use ourspace_import::remote::Sanitizer;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -16,7 +17,7 @@ use super::{
     convert::{self, Files},
     error::Result,
 };
-use crate::{publishing::import::remote::Sanitizer, reading::read::ReadError};
+use crate::reading::read::ReadError;
 
 /// The item ID under which a person's avatar and follow notification are stored.
 pub(crate) const PROFILE: ItemId = ItemId(*b"\0\0\0profile");

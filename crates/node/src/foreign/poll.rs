@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ourspace_e2ee::post::PostId;
+use ourspace_import::remote::Sanitizer;
 use ourspace_protocol::{
     account::Account,
     foreign::{Network, PostRef, Role},
@@ -18,7 +19,6 @@ use super::{
     ingest::{self, Purpose},
     people,
 };
-use crate::publishing::import::remote::Sanitizer;
 
 /// The most pages that one poll reads back.
 const MAX_PAGES: usize = 5;

@@ -12,7 +12,10 @@ use ourspace_node::{
     blog::articles::ArticleError,
     hosting::HostError,
     publishing::{
-        attach::AttachError, import::ImportError, polls::PollError, publish::PublishError,
+        attach::AttachError,
+        import::{ImportError, SourceError},
+        polls::PollError,
+        publish::PublishError,
     },
     reading::read::ReadError,
     recovery::backup::BackupError,
@@ -235,10 +238,10 @@ known!(
         _ => None,
     },
     ImportError: |error| match error {
-        ImportError::NotAFeed(_) | ImportError::Syntax { .. } | ImportError::Archive(_) => {
+        ImportError::Source(SourceError::NotAFeed(_) | SourceError::Syntax { .. } | SourceError::Archive(_)) => {
             Some("moving-wrong")
         }
-        ImportError::Truncated => Some("file-cut"),
+        ImportError::Source(SourceError::Truncated) => Some("file-cut"),
         _ => None,
     },
     WebFeedError: |error| match error {

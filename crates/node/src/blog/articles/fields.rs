@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use unicode_ident::is_xid_continue;
 
-pub(crate) use crate::publishing::import::article::{ALIASES, FIELD, SUMMARY_BYTES};
+pub(crate) use ourspace_import::article::{ALIASES, FIELD, SUMMARY_BYTES};
 
 const SLUG_BYTES: usize = 120;
 const EXCERPT_CHARS: usize = 200;

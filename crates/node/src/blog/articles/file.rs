@@ -7,6 +7,11 @@ use std::{
 };
 
 use jiff::tz::TimeZone;
+use ourspace_import::{
+    archives::markdown::dialect_of,
+    dates,
+    document::{self, Dialect, Document},
+};
 use ourspace_media::PICTURE_BYTES;
 use ourspace_protocol::{
     feed::{clean, markdown::is_safe_link},
@@ -21,13 +26,7 @@ use super::{
     error::{ArticleError, Result},
     fields::Article,
 };
-use crate::publishing::{
-    attach::{self, AttachError},
-    import::{
-        dates, dialect_of,
-        document::{self, Dialect, Document},
-    },
-};
+use crate::publishing::attach::{self, AttachError};
 
 const MAX_BYTES: u64 = 4 * limits::TEXT_BYTES as u64;
 /// Where editors keep the images of a file, relative to it.

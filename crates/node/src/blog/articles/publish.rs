@@ -2,6 +2,7 @@
 
 use std::io::Cursor;
 
+use ourspace_import::article;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -28,7 +29,6 @@ use crate::{
     publishing::{
         attach::Attacher,
         compose::{self, Draft, Posted, Syntax},
-        import::article,
         publish::{PublishError, When, publish_as},
         reply_policy::{self, ReplyPolicy},
     },

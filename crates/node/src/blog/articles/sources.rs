@@ -5,6 +5,7 @@ use std::{
     path::Path,
 };
 
+use ourspace_import::archives::markdown::slug_of_path;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -25,7 +26,6 @@ use super::{
     publish::{slug_of, with_slug},
 };
 use crate::publishing::compose::Posted;
-use crate::publishing::import::slug_of_path;
 
 const SETTING: &str = "articles.sources";
 

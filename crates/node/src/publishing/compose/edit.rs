@@ -13,7 +13,6 @@ use ourspace_protocol::{
 use ourspace_text::short_text::Syntax;
 
 use super::{
-    ARTICLE_FIELD,
     draft::{Edit, Posted},
     fit, inline,
 };
@@ -168,7 +167,7 @@ fn markdown(item: &Item, text: &str, syntax: Syntax) -> String {
     if let Some(poll) = Poll::of(item) {
         return poll.with_options(&syntax.prepare_edit(polls::question(item), poll.strip(text)));
     }
-    match item.more.contains_key(ARTICLE_FIELD) {
+    match item.more.contains_key(ourspace_import::article::FIELD) {
         true => Syntax::Markdown.prepare(text),
         false => syntax.prepare_edit(&item.text, text),
     }

@@ -32,6 +32,3 @@ pub use post::{post, preview, published};
 pub use profile::{ProfileEdit, edit_profile};
 
 pub use ourspace_text::short_text::{Syntax, as_typed, unescaped};
-
-/// The extension field that makes a post an article.
-pub(crate) const ARTICLE_FIELD: &str = "article";

@@ -2,6 +2,7 @@
 
 use std::io::{self, Read};
 
+use ourspace_import::{report::Tally, vault::Vault};
 use ourspace_protocol::{
     carrier::{self, Detached},
     dag::{Cid, Codec, pb::PbNode},
@@ -10,7 +11,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Stage, StoreError};
 
-use super::{error::ImportError, report::Tally, vault::Vault};
+use super::ImportError;
 use crate::publishing::{attach::AttachError, site::BLOCKS};
 
 /// Stages the detached files of an item, if it is a carrier.

@@ -9,6 +9,14 @@ use std::{
     io::Read as _,
 };
 
+use ourspace_import::{
+    draft::Media,
+    inline,
+    merge::{Planned, file_name},
+    persona::Persona,
+    report::Tally,
+    vault::Vault,
+};
 use ourspace_protocol::{
     feed::{
         check::forms,
@@ -19,15 +27,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-use super::{
-    draft::Media,
-    error::ImportError,
-    inline,
-    merge::{Planned, file_name},
-    persona::Persona,
-    report::Tally,
-    vault::Vault,
-};
+use super::{ImportError, SourceError};
 use crate::{
     home::Home,
     publishing::attach::{AttachError, Attacher},
@@ -292,9 +292,9 @@ fn keep_one(stage: &mut Stage<'_>, vault: &Vault, file: &File) -> Result<bool, I
     };
     let mut head = Vec::new();
     let mut begin = (&mut bytes).take(HEAD);
-    begin.read_to_end(&mut head).map_err(ImportError::Read)?;
+    begin.read_to_end(&mut head).map_err(SourceError::Read)?;
     let right = ourspace_media::sniff(&head).is_ok_and(|found| found.mime == file.mime);
-    let size = bytes.metadata().map_err(ImportError::Read)?.len();
+    let size = bytes.metadata().map_err(SourceError::Read)?.len();
     if !right || size != file.size {
         return Ok(false);
     }

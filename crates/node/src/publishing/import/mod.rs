@@ -1,61 +1,32 @@
-//! Imports the user's posts from other platforms as feed items, with their dates, links,
-//! attachments and threads.
+//! Imports the user's posts from other platforms. `ourspace_import` reads the source and plans the change, and this
+//! module stores its files and publishes it.
 //!
-//! ```text
-//! file, directory or archive → source (detect format) → xml, jsonfeed, mastodon, site, archives
-//!   → drafts → convert (HTML to Markdown, limits) → merge (new items only) → publish
-//! ```
-//!
-//! All input is untrusted: every parser has limits, and a referenced file is opened only if it is
-//! inside the source. Only the media that a Bluesky, Substack or Ghost export lacks is downloaded.
-//! The whole source is read before anything is modified and
-//! is committed as one change, so an interrupted import leaves the data directory as it was.
+//! Only the media that a Bluesky, Substack or Ghost export lacks is downloaded. The whole source is read before
+//! anything is modified and is committed as one change, so an interrupted import leaves the data directory as it was.
 
-mod archives;
-pub(crate) mod article;
-mod audience;
-mod chapters;
-pub(crate) mod charset;
-mod choices;
-mod collector;
-mod convert;
-pub(crate) mod dates;
 mod detached;
-pub(crate) mod document;
-mod draft;
-mod embeds;
 mod error;
-mod file_identity;
 mod files;
-pub(crate) mod follow_list;
-mod gather;
-mod identity;
-mod inline;
-mod input;
-mod json;
-mod jsonfeed;
-mod links;
-mod losses;
-mod markup;
-mod mastodon;
-mod merge;
-mod metadata;
-mod opml;
-mod parts;
-mod persona;
-mod plain;
-pub(crate) mod remote;
-mod report;
-mod scope;
 mod site;
-mod source;
-mod spool;
-mod vault;
-pub(crate) mod web;
-mod xml;
 
-use std::{io::Read, path::Path};
+use std::path::Path;
 
+pub use ourspace_import::{
+    chapters::{CHAPTERS, Chapter},
+    choices::{Action, Choices, Entry, Excerpt, Part, Review},
+    collector::Progress,
+    dates::parse as parse_date,
+    error::SourceError,
+    gather::Source,
+    markup::pasted_markdown,
+    report::Report,
+};
+use ourspace_import::{
+    collector::{CollectorConfig, Gathered},
+    file_identity, gather, mastodon,
+    merge::{self, Planned, Planner},
+    opml,
+};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -68,25 +39,9 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-pub use self::markup::pasted_markdown;
-pub(crate) use self::{
-    archives::markdown::{dialect_of, slug_of_path},
-    chapters::{of_file as chapters_of, written as written_chapters},
-    files::Download,
-    plain::headline,
-    site::foreign as as_own,
-};
-pub use self::{
-    chapters::{CHAPTERS, Chapter},
-    choices::{Action, Choices, Entry, Excerpt, Part, Review},
-    error::ImportError,
-    report::Report,
-};
-use self::{
-    collector::{CollectorConfig, Gathered},
-    files::MediaImporter,
-    merge::{Planned, Planner},
-};
+pub use self::error::ImportError;
+use self::files::MediaImporter;
+pub(crate) use self::{files::Download, site::foreign as as_own};
 use crate::{
     home::Home,
     publishing::publish::{PublishError, When, publish_after},
@@ -102,34 +57,6 @@ pub struct Options {
     /// Also import the name, bio, images and links, if the source has them (a Mastodon archive or
     /// an export of this account).
     pub profile: bool,
-}
-
-/// The progress of an import.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Progress {
-    /// The number of source bytes read so far.
-    Read(u64),
-    /// Reading has finished. Holds the number of new or changed posts.
-    Write(u64),
-}
-
-/// The input of an import.
-#[expect(
-    missing_debug_implementations,
-    reason = "a reader shows nothing of itself"
-)]
-pub enum Source<'s> {
-    /// A file, an archive or a folder.
-    Path(&'s Path),
-    /// Piped input, which is spooled to disk before parsing.
-    Pipe(&'s mut dyn Read),
-}
-
-/// Parses a date in a common format, defaulting to UTC. Returns `None` if it is invalid or later
-/// than a feed can represent.
-#[must_use]
-pub fn parse_date(text: &str) -> Option<Millis> {
-    dates::parse(text)
 }
 
 /// Imports an RSS, Atom or JSON feed, a Mastodon archive (zip, tar or unpacked) or an OurSpace
@@ -159,7 +86,7 @@ pub fn import(
         progress,
     )? {
         Contents::Posts(report, _) => Ok(report),
-        Contents::Subscriptions(_) => Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
+        Contents::Subscriptions(_) => Err(SourceError::NotAFeed(opml::NOT_A_FEED).into()),
     }
 }
 
@@ -192,7 +119,7 @@ pub(crate) fn import_or_list(
         scratch: home.path(),
         choices,
     };
-    let mut gathered = gather::gather(source, config, progress)?;
+    let mut gathered = gather::gather(source, config, progress, site::read)?;
     if let Some(urls) = gathered.subscriptions {
         return Ok(Contents::Subscriptions(urls));
     }
@@ -202,9 +129,10 @@ pub(crate) fn import_or_list(
         .chain(&choices.exclude)
         .find(|name| !gathered.chosen.contains(*name))
     {
-        return Err(ImportError::refused(&format!(
+        return Err(SourceError::refused(&format!(
             "{unknown:?} is not the key or name of a post that can be chosen; see the preview"
-        )));
+        ))
+        .into());
     }
     let plan = compare(home, account, now, &mut gathered)?;
     progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
@@ -239,9 +167,9 @@ pub(crate) fn import_or_list(
             .as_ref()
             .filter(|_| !pending && !choices.allow_missing)
         {
-            return Err(ImportError::refused(&format!(
+            return Err(SourceError::refused(&format!(
                 "{why}; import all parts together, unpack them into one folder, or allow missing files (--allow-missing)"
-            )));
+            )).into());
         }
     }
     let changes = if pending {
@@ -283,7 +211,7 @@ pub fn preview(
         scratch,
         choices: &Choices::default(),
     };
-    let gathered = gather::gather(source, config, &mut |_| {})?;
+    let gathered = gather::gather(source, config, &mut |_| {}, site::read)?;
     let empty = MemoryState::new();
     let mut tally = gathered.tally;
     let mut planner = Planner {
@@ -295,7 +223,7 @@ pub fn preview(
         fresh: true,
         web: false,
     };
-    let planned = planner.plan(gathered.ready).map_err(of_state)?;
+    let planned = planner.plan(gathered.ready).map_err(SourceError::from)?;
     let own = gathered.own.items.into_iter();
     Ok(planned
         .into_iter()
@@ -326,7 +254,7 @@ fn compare(
         &feed,
         &mut gathered.tally,
     )
-    .map_err(of_state)?;
+    .map_err(SourceError::from)?;
     let own = std::mem::take(&mut gathered.own.items);
     let mut planner = Planner {
         feed: &feed,
@@ -334,18 +262,17 @@ fn compare(
         now,
         scope: &gathered.feed,
         tally: &mut gathered.tally,
-        fresh: merge::is_fresh(&feed).map_err(of_state)?,
+        fresh: merge::is_fresh(&feed).map_err(SourceError::from)?,
         web: false,
     };
-    planner.find_exposed(&gathered.withheld).map_err(of_state)?;
-    let posts = planner.plan(ready).map_err(of_state)?;
+    planner
+        .find_exposed(&gathered.withheld)
+        .map_err(SourceError::from)?;
+    let posts = planner.plan(ready).map_err(SourceError::from)?;
     let is_signed = gathered.signed.is_some();
-    let own = merge::unknown(&feed, own, is_signed, &mut gathered.tally).map_err(of_state)?;
+    let own =
+        merge::unknown(&feed, own, is_signed, &mut gathered.tally).map_err(SourceError::from)?;
     Ok(Plan { posts, own })
-}
-
-fn of_state(error: StateError) -> ImportError {
-    PublishError::Tree(TreeError::State(error)).into()
 }
 
 /// Versions with their files attached, and the profile images.

@@ -6,6 +6,13 @@
 
 use std::io::Read as _;
 
+use ourspace_import::{
+    collector::Collector,
+    convert::{Ready, UNDATED},
+    error::SourceError,
+    persona::Persona,
+    vault::Vault,
+};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -16,13 +23,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-use super::{
-    collector::Collector,
-    convert::{Ready, UNDATED},
-    error::ImportError,
-    persona::Persona,
-    vault::Vault,
-};
+use super::ImportError;
 use crate::{
     publishing::{
         site::{
@@ -36,23 +37,6 @@ use crate::{
 
 /// Warning for an export without a record.
 const NO_RECORD: &str = "this copy of the feed has no signed record (.well-known/ourspace is missing), so its posts were imported without verifying that their author signed them";
-
-/// Bytes read to detect an OurSpace feed.
-const HEAD: u64 = 4096;
-
-/// Whether `feed.json` is one of ours.
-///
-/// # Errors
-/// [`ImportError::Read`], [`ImportError::Archive`].
-pub(super) fn is_ours(vault: &Vault) -> Result<bool, ImportError> {
-    let Some(file) = vault.open("feed.json")? else {
-        return Ok(false);
-    };
-    let mut head = Vec::new();
-    let mut begin = file.take(HEAD);
-    begin.read_to_end(&mut head).map_err(ImportError::Read)?;
-    Ok(String::from_utf8_lossy(&head).contains("\"_ourspace\":{\"account\":"))
-}
 
 /// Verifies an export against its record, like `verify`, and returns the record's account and time.
 /// An archive or an export without a record is accepted unverified, with a warning.
@@ -98,7 +82,7 @@ impl Files for Vault {
         // Read one byte past the limit, so an oversized file is rejected rather than skipped.
         let mut bytes = Vec::new();
         let mut limited = file.take(limits::JSON_BYTES as u64 + 1);
-        limited.read_to_end(&mut bytes).map_err(ImportError::Read)?;
+        limited.read_to_end(&mut bytes).map_err(SourceError::Read)?;
         Ok(Some(bytes))
     }
 
@@ -111,10 +95,11 @@ impl From<Fault<Self>> for ImportError {
     fn from(fault: Fault<Self>) -> Self {
         match fault {
             Fault::Files(error) => error,
-            Fault::Source { path, error } => Self::Syntax {
+            Fault::Source { path, error } => SourceError::Syntax {
                 at: path,
                 what: error.to_string(),
-            },
+            }
+            .into(),
         }
     }
 }
@@ -135,10 +120,11 @@ pub(super) fn read(vault: Vault, collector: &mut Collector<'_>) -> Result<(), Im
             continue;
         };
         if *author.get_or_insert(page.account) != page.account {
-            return Err(ImportError::Syntax {
+            return Err(SourceError::Syntax {
                 at: path,
                 what: "it belongs to a different account than the rest of the feed".to_owned(),
-            });
+            }
+            .into());
         }
         for item in page.items {
             take(item, &vault, own, page.account, collector)?;

@@ -1,5 +1,6 @@
 //! Link previews. A post embeds the linked page's metadata, so readers need not contact the site.
 
+use ourspace_import::plain::headline;
 use ourspace_protocol::{
     feed::{clean, markdown::is_safe_link},
     seams::{Web, WebAsk},
@@ -9,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use super::page_head::PageHead;
-use crate::publishing::import::headline;
 
 /// The most bytes of a page that are read in search of the end of its head.
 const BYTES: u64 = 4 << 20;

@@ -2,6 +2,8 @@
 
 use std::{collections::HashSet, fs::File, io, io::Write as _};
 
+use ourspace_import::chapters;
+use ourspace_import::web::Episode;
 use ourspace_protocol::{
     feed::{
         model::{Item, ItemId},
@@ -18,7 +20,7 @@ use crate::{
     home::Home,
     publishing::{
         attach::{AttachError, Attacher, HEAD},
-        import::{CHAPTERS, chapters_of, web::Episode, written_chapters},
+        import::CHAPTERS,
     },
     sync::mirror::{Quotas, Reservation, Space, evict_to_quota},
 };
@@ -106,7 +108,7 @@ async fn with_chapters(web: &dyn Web, feed: &WebFeed, episode: &Episode, mut ite
     let mut body = Vec::new();
     match web.fetch(ask, &mut body).await {
         Ok(answer) if answer.status == 200 => {
-            let chapters = written_chapters(chapters_of(&body));
+            let chapters = chapters::written(chapters::of_file(&body));
             item.more
                 .extend(chapters.map(|chapters| (CHAPTERS.to_owned(), chapters)));
         }

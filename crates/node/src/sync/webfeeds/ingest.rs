@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ourspace_import::web::{self, Episode, Fetched, WebPosts};
 use ourspace_protocol::{
     feed::{
         check, clean,
@@ -16,13 +17,7 @@ use ourspace_protocol::{
 use ourspace_store::{WebFeed, Writer};
 
 use super::error::WebFeedError;
-use crate::{
-    home::Home,
-    publishing::import::{
-        ImportError,
-        web::{self, Episode, Fetched, WebPosts},
-    },
-};
+use crate::{home::Home, publishing::import::SourceError};
 
 /// The result of ingesting a feed.
 pub(super) struct Taken {
@@ -40,7 +35,7 @@ pub(super) fn take(
     feed: &WebFeed,
     now: Millis,
     fetched: Fetched<'_>,
-) -> Result<Result<Taken, ImportError>, WebFeedError> {
+) -> Result<Result<Taken, SourceError>, WebFeedError> {
     let read = {
         let reader = home.store().read()?;
         let known = reader.feed(feed.account)?;

@@ -1,9 +1,8 @@
 //! Collects the head of an HTML page from a stream, without its scripts, styles and comments.
 
 use encoding_rs::Encoding;
+use ourspace_import::charset::Charset;
 use ourspace_text::html::{self, Token};
-
-use crate::publishing::import::charset::Charset;
 
 /// The most bytes that are kept.
 const MAX_KEPT: usize = 1 << 20;

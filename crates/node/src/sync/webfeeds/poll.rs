@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ourspace_import::web::{Episode, Fetched};
 use ourspace_protocol::{
     account::Account,
     onion::Onion,
@@ -20,14 +21,7 @@ use super::{
     ingest::{Taken, take},
     person, schedule,
 };
-use crate::{
-    home::Home,
-    publishing::import::{
-        ImportError,
-        web::{Episode, Fetched},
-    },
-    sync::mirror::Quotas,
-};
+use crate::{home::Home, publishing::import::SourceError, sync::mirror::Quotas};
 
 /// Size limit for a feed.
 const FEED_BYTES: u64 = 16 << 20;
@@ -205,7 +199,7 @@ impl Outcome {
         }
     }
 
-    fn failed(why: &ImportError) -> Self {
+    fn failed(why: &SourceError) -> Self {
         Self::Failed {
             why: of_feed(&why.to_string()),
             wait: None,
@@ -260,7 +254,7 @@ async fn read(
     at: String,
     answer: &WebAnswer,
     body: &[u8],
-) -> Result<Result<(Outcome, Option<Taken>), ImportError>, WebFeedError> {
+) -> Result<Result<(Outcome, Option<Taken>), SourceError>, WebFeedError> {
     let fine = |ttl| Outcome::Fine {
         at,
         etag: answer.etag.clone(),

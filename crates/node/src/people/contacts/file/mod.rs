@@ -5,6 +5,7 @@ mod table;
 mod text;
 mod vcard;
 
+use ourspace_import::follow_list;
 use ourspace_protocol::feed::clean;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -14,8 +15,6 @@ use super::{
     error::{FileError, IdentifierError},
     identifier::{Identifier, Region},
 };
-
-use crate::publishing::import::follow_list;
 
 pub use self::text::MAX_CONTACTS;
 pub(super) use self::text::MAX_IDENTIFIERS;
