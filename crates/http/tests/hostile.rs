@@ -104,6 +104,29 @@ async fn endless_body_stops_at_size_limit() {
 }
 
 #[tokio::test]
+async fn gzip_members_are_joined_and_damaged_ones_are_rejected() {
+    let gzip = |text: &str| {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(text.as_bytes()).unwrap();
+        encoder.finish().unwrap()
+    };
+    let answer = |body: &[u8]| {
+        let head = format!(
+            "HTTP/1.1 200 OK\r\nContent-Encoding: X-Gzip\r\nContent-Length: {}\r\n\r\n",
+            body.len()
+        );
+        of([head.as_bytes(), body].concat())
+    };
+    let both = [gzip("one "), gzip("two")].concat();
+    assert_eq!(answer(&both).await.unwrap(), b"one two");
+    assert_eq!(answer(b"").await.unwrap(), b"");
+    for damaged in [&both[..both.len() - 9], b"rubbish, and more of it"] {
+        let result = answer(damaged).await;
+        assert!(matches!(result, Err(HttpError::Packed(_))), "{result:?}");
+    }
+}
+
+#[tokio::test]
 async fn decompression_bombs_are_rejected() {
     let mut bomb = GzEncoder::new(Vec::new(), Compression::best());
     bomb.write_all(&vec![0; 50 << 20]).unwrap();

@@ -5,9 +5,8 @@ use std::{
     io::{self, BufRead, Read},
 };
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
-
-use super::charset::{Charset, Findings};
+use encoding_rs::{Decoder, Encoding, UTF_8};
+use ourspace_text::charset;
 
 /// Maximum bytes per source post, including markup. Larger posts are rejected, whereas text over an
 /// item's much smaller limit is only truncated.
@@ -18,7 +17,9 @@ pub(super) const POST_BYTES: u64 = 32 * 1024 * 1024;
 pub(super) struct Meter {
     since: Cell<u64>,
     total: Cell<u64>,
-    findings: Cell<Findings>,
+    /// The encoding that was guessed, and whether some bytes became U+FFFD.
+    assumed: Cell<Option<&'static Encoding>>,
+    is_damaged: Cell<bool>,
 }
 
 impl Meter {
@@ -34,13 +35,14 @@ impl Meter {
 
     /// Warnings about the character encoding of the source.
     pub(super) fn encoding_warnings(&self) -> Vec<String> {
-        let Findings { assumed, lost } = self.findings.get();
-        let assumed = assumed.map(|encoding| {
+        let assumed = self.assumed.get().map(|encoding| {
             let name = encoding.name();
             format!("some text is not valid UTF-8 and was read as {name}: check its accented and non-Latin letters")
         });
-        let lost =
-            lost.then(|| "some characters are damaged in the source and were lost".to_owned());
+        let lost = self
+            .is_damaged
+            .get()
+            .then(|| "some characters are damaged in the source and were lost".to_owned());
         assumed.into_iter().chain(lost).collect()
     }
 
@@ -63,7 +65,9 @@ impl Meter {
 pub(super) struct Decoded<'m, R> {
     inner: R,
     meter: &'m Meter,
-    charset: Charset,
+    declared: Option<&'static Encoding>,
+    /// `None` until the first buffer that is not ASCII, so that the source is read only once.
+    decoder: Option<Decoder>,
     /// Bytes that are not decoded yet.
     raw: Vec<u8>,
     ended: bool,
@@ -94,12 +98,15 @@ impl<'m, R: Read> Decoded<'m, R> {
         let mut raw = Vec::new();
         meter.count(inner.by_ref().take(BUFFER).read_to_end(&mut raw)?);
         let header = charset.and_then(|label| Encoding::for_label_no_replacement(label.as_bytes()));
-        let charset = Charset::new(declared_encoding(&raw), header);
-        raw.drain(..Encoding::for_bom(&raw).map_or(0, |(_, length)| length));
+        let declared = [declared_encoding(&raw), header]
+            .into_iter()
+            .flatten()
+            .find(|one| *one != UTF_8);
         Ok(Self {
             inner,
             meter,
-            charset,
+            declared,
+            decoder: None,
             raw,
             ended: false,
             out: String::new(),
@@ -119,11 +126,40 @@ impl<'m, R: Read> Decoded<'m, R> {
             self.ended = (read as u64) < BUFFER;
             self.out.clear();
             self.out_at = 0;
-            let consumed = self.charset.decode(&self.raw, self.ended, &mut self.out);
+            let consumed = self.decode();
             self.raw.drain(..consumed);
-            self.meter.findings.set(self.charset.findings);
         }
         Ok(())
+    }
+
+    /// Appends the text of `raw` to `out`, and returns the bytes consumed.
+    fn decode(&mut self) -> usize {
+        // A character that the buffer's end has cut must not count against UTF-8.
+        let end = self
+            .raw
+            .iter()
+            .rposition(u8::is_ascii)
+            .filter(|_| !self.ended);
+        let sample = end.map_or(&self.raw[..], |last| &self.raw[..=last]);
+        if self.decoder.is_none()
+            && sample.is_ascii()
+            && self.declared.is_none_or(Encoding::is_ascii_compatible)
+        {
+            self.out.push_str(&String::from_utf8_lossy(sample));
+            return sample.len();
+        }
+        let decoder = self.decoder.get_or_insert_with(|| {
+            let encoding = charset::detect(sample, self.declared, None);
+            self.meter
+                .assumed
+                .set(Some(encoding).filter(|one| *one != UTF_8 && self.declared.is_none()));
+            encoding.new_decoder()
+        });
+        self.out
+            .reserve(decoder.max_utf8_buffer_length(self.raw.len()).unwrap_or(0));
+        let (.., is_damaged) = decoder.decode_to_string(&self.raw, &mut self.out, self.ended);
+        self.meter.is_damaged.update(|before| before || is_damaged);
+        self.raw.len()
     }
 }
 
@@ -152,20 +188,11 @@ impl<R: Read> Read for Decoded<'_, R> {
 
 /// The encoding that a byte order mark, the first character or an XML declaration indicates.
 pub(super) fn declared_encoding(head: &[u8]) -> Option<&'static Encoding> {
-    if let Some((encoding, _)) = Encoding::for_bom(head) {
-        return Some(encoding);
-    }
-    match head {
-        [b'<' | b'{' | b'[', 0, ..] => return Some(UTF_16LE),
-        [0, b'<' | b'{' | b'[', ..] => return Some(UTF_16BE),
-        _ => {}
-    }
-    let declared = declared(head.get(..head.len().min(1024)).unwrap_or_default());
-    match Encoding::for_label_no_replacement(declared?)? {
+    charset::marked(head).or_else(|| {
+        let label = declared(head.get(..head.len().min(1024))?)?;
         // The declaration was readable as ASCII, so this is not UTF-16.
-        encoding if encoding == UTF_16LE || encoding == UTF_16BE => Some(UTF_8),
-        encoding => Some(encoding),
-    }
+        Encoding::for_label_no_replacement(label).map(Encoding::output_encoding)
+    })
 }
 
 /// The value of `encoding` in an XML declaration.
@@ -215,7 +242,7 @@ mod tests {
         assert_eq!(decoded(b"<a>\xff</a>"), "<a>ÿ</a>");
         assert_eq!(decoded(b"\xc3\xa4 \xe2\x80."), "ä \u{fffd}.");
         let late = [&[b'x'; 131_071][..], "€ and ".as_bytes(), b"\xe4"].concat();
-        assert!(decoded(&late).ends_with("x€ and ä"));
+        assert!(decoded(&late).ends_with("x€ and \u{fffd}"));
         assert_eq!(decoded(b""), "");
         assert_eq!(decoded("ä".repeat(100_000).as_bytes()).len(), 200_000);
     }

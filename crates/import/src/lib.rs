@@ -17,7 +17,6 @@ pub mod archives;
 pub mod article;
 mod audience;
 pub mod chapters;
-pub mod charset;
 pub mod choices;
 pub mod collector;
 pub mod convert;

@@ -150,6 +150,7 @@ mod peers_tor_only;
 mod peers_tox;
 mod peers_tox_calls;
 mod peers_turn;
+mod peers_upgrade;
 mod peers_upnp;
 mod people;
 mod phone_alerts;

@@ -1,7 +1,8 @@
 //! Text as people type it and as other programs write it, without I/O: everyday text to Markdown, Markdown
-//! sources, HTML, formulas, links, writing direction, and folding for search.
+//! sources, HTML, character encodings, formulas, links, writing direction, and folding for search.
 
 pub mod autolink;
+pub mod charset;
 pub mod direction;
 pub mod fold;
 pub mod formulas;

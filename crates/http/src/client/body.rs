@@ -1,16 +1,17 @@
 //! Streaming response bodies.
 
-use std::time::Duration;
+use std::{fmt, io, time::Duration};
 
+use async_compression::futures::bufread::GzipDecoder;
+use futures::{
+    AsyncReadExt as _, StreamExt as _, TryStreamExt as _,
+    stream::{self, BoxStream},
+};
 use http_body_util::BodyExt as _;
-use hyper::body::{Bytes, Incoming};
+use hyper::body::{Body as _, Bytes, Incoming};
 use tokio::time::{self, Instant};
 
-use super::{
-    ask::Limits,
-    decode::{DecodeError, Decoder},
-    pool::Lease,
-};
+use super::{ask::Limits, pool::Lease};
 use crate::error::HttpError;
 
 /// Window over which the minimum throughput is enforced.
@@ -18,6 +19,9 @@ const WINDOW: Duration = Duration::from_secs(20);
 /// Bytes by which compressed input may exceed the body limit. Bounds a body that never decompresses
 /// to anything.
 const COMPRESSION_SLACK: u64 = 64 * 1024;
+
+/// The most bytes that are decompressed at once.
+const CHUNK_BYTES: usize = 32 * 1024;
 
 /// Tracks body throughput, counting only time spent waiting for data.
 #[derive(Debug)]
@@ -59,18 +63,27 @@ impl Pace {
 }
 
 /// A response body. Dropping it early closes the connection.
-#[derive(Debug)]
 pub struct Body {
     host: String,
-    incoming: Incoming,
-    /// What has arrived, and is not decoded yet.
-    pending: Bytes,
-    decoder: Decoder,
+    chunks: BoxStream<'static, io::Result<Bytes>>,
     limit: u64,
-    packed_left: u64,
+    received: u64,
+}
+
+impl fmt::Debug for Body {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Body").field(&self.host).finish()
+    }
+}
+
+/// The body as it arrives, before decompression.
+struct Wire {
+    host: String,
+    incoming: Incoming,
+    limit: u64,
+    received: u64,
     pace: Pace,
-    /// `None` once the body has ended.
-    lease: Option<Lease>,
+    lease: Lease,
 }
 
 impl Body {
@@ -81,16 +94,39 @@ impl Body {
         lease: Lease,
     ) -> Result<Self, HttpError> {
         let host = lease.origin.host.clone();
-        let decoder = Decoder::new(encoding, limits.body);
-        Ok(Self {
-            decoder: decoder.map_err(|error| of_decoder(error, &host, limits.body))?,
-            host,
+        let is_gzip = match encoding.trim().to_ascii_lowercase().as_str() {
+            "" | "identity" => false,
+            // A response such as 304 names the encoding, but has no body.
+            "gzip" | "x-gzip" => !incoming.is_end_stream(),
+            _ => return Err(HttpError::Packed(host)),
+        };
+        let wire = Wire {
+            host: host.clone(),
             incoming,
-            pending: Bytes::new(),
             limit: limits.body,
-            packed_left: limits.body.saturating_add(COMPRESSION_SLACK),
+            received: 0,
             pace: Pace::new(limits),
-            lease: Some(lease),
+            lease,
+        };
+        let mut chunks = stream::try_unfold(wire, Wire::next)
+            .map_err(io::Error::other)
+            .boxed();
+        if is_gzip {
+            let mut decoder = GzipDecoder::new(chunks.into_async_read());
+            decoder.multiple_members(true);
+            chunks = stream::try_unfold(decoder, |mut decoder| async {
+                let mut chunk = vec![0; CHUNK_BYTES];
+                let length = decoder.read(&mut chunk).await?;
+                chunk.truncate(length);
+                Ok((length > 0).then(|| (chunk.into(), decoder)))
+            })
+            .boxed();
+        }
+        Ok(Self {
+            host,
+            chunks,
+            limit: limits.body,
+            received: 0,
         })
     }
 
@@ -100,27 +136,20 @@ impl Body {
     /// [`HttpError`] if the body is too large, too slow, badly compressed or truncated. No data
     /// follows an error.
     pub async fn chunk(&mut self) -> Result<Option<Bytes>, HttpError> {
-        loop {
-            if self.lease.is_none() {
-                return Ok(None);
-            }
-            if self.pending.is_empty() {
-                self.pending = self.data().await?.unwrap_or_default();
-            }
-            let out = match self.pending.len().min(self.decoder.input_limit()) {
-                size @ 1.. => self.decoder.push(self.pending.split_to(size)),
-                0 => {
-                    let end = self.decoder.finish();
-                    if let Some(lease) = self.lease.take() {
-                        lease.end();
-                    }
-                    end
-                }
-            };
-            let out = out.map_err(|error| of_decoder(error, &self.host, self.limit))?;
-            if !out.is_empty() {
-                return Ok(Some(out));
-            }
+        let host = || self.host.clone();
+        let chunk = self.chunks.try_next().await;
+        let chunk = chunk.map_err(|error| {
+            error
+                .downcast()
+                .unwrap_or_else(|_| HttpError::Packed(host()))
+        })?;
+        self.received += chunk.as_ref().map_or(0, |chunk| chunk.len() as u64);
+        match self.received > self.limit {
+            true => Err(HttpError::TooLarge {
+                host: host(),
+                limit: self.limit,
+            }),
+            false => Ok(chunk),
         }
     }
 
@@ -135,14 +164,19 @@ impl Body {
         }
         Ok(whole)
     }
+}
 
-    async fn data(&mut self) -> Result<Option<Bytes>, HttpError> {
+impl Wire {
+    async fn next(mut self) -> Result<Option<(Bytes, Self)>, HttpError> {
         loop {
             let begun = Instant::now();
             let came = time::timeout(self.pace.timeout(), self.incoming.frame()).await;
             let slow = || HttpError::Slow(self.host.clone());
             let frame = match came.map_err(|_| slow())? {
-                None => return Ok(None),
+                None => {
+                    self.lease.end();
+                    return Ok(None);
+                }
                 Some(Ok(frame)) => frame,
                 Some(Err(source)) => {
                     return Err(HttpError::Http {
@@ -155,21 +189,17 @@ impl Body {
             if !self.pace.came(data.len(), begun.elapsed()) {
                 return Err(slow());
             }
-            let left = self.packed_left.checked_sub(data.len() as u64);
-            self.packed_left =
-                left.ok_or_else(|| of_decoder(DecodeError::TooLarge, &self.host, self.limit))?;
+            self.received += data.len() as u64;
+            if self.received > self.limit.saturating_add(COMPRESSION_SLACK) {
+                return Err(HttpError::TooLarge {
+                    host: self.host,
+                    limit: self.limit,
+                });
+            }
             if !data.is_empty() {
-                return Ok(Some(data));
+                return Ok(Some((data, self)));
             }
         }
-    }
-}
-
-fn of_decoder(error: DecodeError, host: &str, limit: u64) -> HttpError {
-    let host = host.to_owned();
-    match error {
-        DecodeError::TooLarge => HttpError::TooLarge { host, limit },
-        DecodeError::Broken | DecodeError::Unknown => HttpError::Packed(host),
     }
 }
 

@@ -9,7 +9,6 @@ mod ask;
 mod body;
 mod connect;
 mod cooldown;
-mod decode;
 mod head;
 mod login;
 mod origin;
@@ -294,7 +293,7 @@ fn build_request(
                 .header(header::RANGE, format!("bytes={first}-{last}"))
                 .header(header::ACCEPT_ENCODING, "identity")
         }
-        None => request.header(header::ACCEPT_ENCODING, "gzip, deflate"),
+        None => request.header(header::ACCEPT_ENCODING, "gzip"),
     };
     if let Some(login) = login::authorization(ask.url, url) {
         request = request.header(header::AUTHORIZATION, login);

@@ -8,13 +8,14 @@ use axum::{
         HeaderMap, HeaderName, HeaderValue, Method, StatusCode,
         header::{
             ACCEPT_RANGES, ACCESS_CONTROL_ALLOW_ORIGIN, ALLOW, CACHE_CONTROL, CONTENT_DISPOSITION,
-            CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG,
-            IF_NONE_MATCH, IF_RANGE, LOCATION, RANGE, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+            CONTENT_LENGTH, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, LOCATION, RANGE,
+            REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
         },
         request::Parts,
     },
     response::Response,
 };
+use headers::{ContentRange, ETag, HeaderMapExt as _, IfNoneMatch, IfRange};
 
 use super::{Content, Found, Resource, kinds::kind, stream};
 
@@ -144,25 +145,28 @@ fn ranged(
     if !kind.shown {
         put(CONTENT_DISPOSITION, "attachment");
     }
-    if names_tag(&request.headers, &tag) {
+    let tag = tag.parse::<ETag>().ok();
+    let known = request.headers.typed_get::<IfNoneMatch>().zip(tag.as_ref());
+    if known.is_some_and(|(known, tag)| !known.precondition_passes(tag)) {
         headers.remove(CONTENT_TYPE);
         return response(StatusCode::NOT_MODIFIED, headers, Body::empty());
     }
-    let (status, range) = match wanted(&request.headers, &tag, size) {
-        Wanted::All => (StatusCode::OK, 0..size),
-        Wanted::Part(range) => (StatusCode::PARTIAL_CONTENT, range),
-        Wanted::Nothing => {
-            put_range(&mut headers, &format!("bytes */{size}"));
+    let condition = request.headers.typed_get::<IfRange>();
+    let has_changed = condition.is_some_and(|condition| condition.is_modified(tag.as_ref(), None));
+    let range = request.headers.get(RANGE).filter(|_| !has_changed);
+    let (status, range) = match range.and_then(|range| parse_range(range.to_str().ok()?, size)) {
+        None => (StatusCode::OK, 0..size),
+        Some(Wanted::Part(range)) => {
+            if let Ok(sent) = ContentRange::bytes(range.clone(), size) {
+                headers.typed_insert(sent);
+            }
+            (StatusCode::PARTIAL_CONTENT, range)
+        }
+        Some(Wanted::Nothing) => {
+            headers.typed_insert(ContentRange::unsatisfied_bytes(size));
             return response(StatusCode::RANGE_NOT_SATISFIABLE, headers, Body::empty());
         }
     };
-    if status == StatusCode::PARTIAL_CONTENT {
-        let last = range.end.saturating_sub(1);
-        put_range(
-            &mut headers,
-            &format!("bytes {}-{last}/{size}", range.start),
-        );
-    }
     headers.insert(CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     let body = if request.method == Method::HEAD {
         Body::empty()
@@ -185,48 +189,16 @@ fn content(content: Content, range: Range<u64>) -> Body {
     }
 }
 
-fn put_range(headers: &mut HeaderMap, value: &str) {
-    if let Ok(value) = HeaderValue::try_from(value) {
-        headers.insert(CONTENT_RANGE, value);
-    }
-}
-
-/// Whether `If-None-Match` matches `tag`.
-fn names_tag(headers: &HeaderMap, tag: &str) -> bool {
-    let mut tags = headers
-        .get_all(IF_NONE_MATCH)
-        .iter()
-        .filter_map(|value| value.to_str().ok())
-        .flat_map(|value| value.split(','))
-        .map(|value| value.trim().trim_start_matches("W/"));
-    tags.any(|found| found == tag || found == "*")
-}
-
 /// The requested byte range.
 #[derive(Debug, PartialEq, Eq)]
 enum Wanted {
-    All,
     Part(Range<u64>),
     /// A range beyond the end.
     Nothing,
 }
 
-/// Evaluates `Range`. Multiple ranges or a mismatched `If-Range` select the whole file.
-fn wanted(headers: &HeaderMap, tag: &str, size: u64) -> Wanted {
-    let text = |name| {
-        headers
-            .get(name)
-            .and_then(|value: &HeaderValue| value.to_str().ok())
-    };
-    if headers.contains_key(IF_RANGE) && text(IF_RANGE) != Some(tag) {
-        return Wanted::All;
-    }
-    match text(RANGE) {
-        Some(range) => parse_range(range, size).unwrap_or(Wanted::All),
-        None => Wanted::All,
-    }
-}
-
+/// Evaluates `Range`. `None` selects the whole file, as for several ranges. The crate `headers` would refuse a suffix
+/// that is longer than the file.
 fn parse_range(text: &str, size: u64) -> Option<Wanted> {
     let (from, to) = text.strip_prefix("bytes=")?.trim().split_once('-')?;
     let number = |text: &str| {

@@ -78,12 +78,7 @@ fn read(path: &Path, limit: u64) -> Result<(PathBuf, Vec<u8>)> {
 }
 
 fn decode(bytes: &[u8]) -> Result<String> {
-    let mut detector = chardetng::EncodingDetector::new(chardetng::Iso2022JpDetection::Deny);
-    detector.feed(bytes, true);
-    // A byte order mark overrides the guess.
-    let (text, _, is_damaged) = detector
-        .guess(None, chardetng::Utf8Detection::Allow)
-        .decode(bytes);
+    let (text, _, is_damaged) = ourspace_text::charset::detect(bytes, None, None).decode(bytes);
     match is_damaged || text.contains('\0') {
         true => Err(invalid(
             "this is not a text file; save it as Markdown in UTF-8",

@@ -33,7 +33,7 @@ use ourspace_protocol::{
         error::TreeError,
         model::{Attachment, Item, Profile},
         set::Changes,
-        state::{FeedState, MemoryState, StateError},
+        state::{FeedState, MemoryState},
     },
     time::Millis,
 };
@@ -44,7 +44,7 @@ use self::files::MediaImporter;
 pub(crate) use self::{files::Download, site::foreign as as_own};
 use crate::{
     home::Home,
-    publishing::publish::{PublishError, When, publish_after},
+    publishing::publish::{When, publish_after},
 };
 
 /// Import options.

@@ -1,8 +1,10 @@
 //! Collects the head of an HTML page from a stream, without its scripts, styles and comments.
 
-use encoding_rs::Encoding;
-use ourspace_import::charset::Charset;
-use ourspace_text::html::{self, Token};
+use encoding_rs::{Encoding, UTF_8};
+use ourspace_text::{
+    charset,
+    html::{self, Token},
+};
 
 /// The most bytes that are kept.
 const MAX_KEPT: usize = 1 << 20;
@@ -64,9 +66,13 @@ impl PageHead {
         if is_unknown && str::from_utf8(&self.kept).is_err() {
             return None;
         }
-        let mut text = String::new();
-        Charset::new(declared, own).decode(&self.kept, true, &mut text);
-        Some(text)
+        let declared = declared.filter(|one| *one != UTF_8).or(own);
+        Some(
+            charset::detect(&self.kept, declared, None)
+                .decode(&self.kept)
+                .0
+                .into_owned(),
+        )
     }
 }
 

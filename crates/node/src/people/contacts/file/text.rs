@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, UTF_8};
+use ourspace_text::charset;
 
 use crate::people::contacts::{error::FileError, identifier::Region};
 
@@ -11,8 +11,6 @@ use crate::people::contacts::{error::FileError, identifier::Region};
 pub const MAX_CONTACTS: usize = 20_000;
 /// The most identifiers in an address book.
 pub(crate) const MAX_IDENTIFIERS: usize = 60_000;
-/// The most bytes of non-ASCII lines that an encoding is guessed from.
-const SAMPLE_BYTES: usize = 1 << 20;
 
 /// A contact as the file has it.
 #[derive(Default)]
@@ -42,16 +40,14 @@ impl Cards {
 
 /// Converts UTF-16 to UTF-8, removes a byte order mark, and rejects binary files.
 pub(super) fn ascii_compatible(bytes: &[u8]) -> Result<Cow<'_, [u8]>, FileError> {
-    let utf16 = |encoding: &'static Encoding| {
-        Cow::Owned(encoding.decode(bytes).0.into_owned().into_bytes())
-    };
     let text = match bytes {
         [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => return Err(FileError::Archive),
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
             return Err(FileError::Encoding("UTF-32".to_owned()));
         }
-        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => utf16(UTF_16LE),
-        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => utf16(UTF_16BE),
+        _ if let Some(encoding) = charset::marked(bytes).filter(|one| *one != UTF_8) => {
+            Cow::Owned(encoding.decode(bytes).0.into_owned().into_bytes())
+        }
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => Cow::Borrowed(rest),
     };
     let start = &text[..text.len().min(1_024)];
@@ -93,22 +89,15 @@ impl<'f> Decoder<'f> {
         }
         let encoding = match declared.or(self.guess) {
             Some(encoding) => encoding,
-            None => *self.guess.insert(guess(self.file, self.region)),
+            None => {
+                let domain = self
+                    .region
+                    .map(|region| region.to_string().to_ascii_lowercase());
+                *self
+                    .guess
+                    .insert(charset::detect(self.file, None, domain.as_deref()))
+            }
         };
         encoding.decode_without_bom_handling(bytes).0
     }
-}
-
-fn guess(file: &[u8], region: Option<Region>) -> &'static Encoding {
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    let mut left = SAMPLE_BYTES;
-    for line in file
-        .split_inclusive(|byte| *byte == b'\n')
-        .filter(|line| !line.is_ascii())
-    {
-        detector.feed(&line[..line.len().min(left)], false);
-        left = left.saturating_sub(line.len());
-    }
-    let domain = region.map(|region| region.to_string().to_ascii_lowercase());
-    detector.guess(domain.as_deref().map(str::as_bytes), Utf8Detection::Deny)
 }
