@@ -213,8 +213,20 @@ impl Invitations<'_> {
     }
 
     pub(super) fn accepted_link(self, invitation: &Invitation, text: &str) -> Result<AcceptedLink> {
-        let code = guest_code(text).and_then(|code| code.parse::<PairingCode>().ok());
-        let mirrors = BTreeMap::from_iter(code.map(|code| (code.peer, code.addresses)));
+        let mut mirrors: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        match guest_code(text).and_then(|code| code.parse::<PairingCode>().ok()) {
+            Some(code) => mirrors.extend([(code.peer, code.addresses)]),
+            // Without a code, any of the link's peers may be its mirror.
+            None => {
+                for address in invitation.link.peers().iter().map(|one| one.as_str()) {
+                    let peer = address.rsplit('/').next().unwrap_or_default();
+                    mirrors
+                        .entry(peer.to_owned())
+                        .or_default()
+                        .push(address.to_owned());
+                }
+            }
+        }
         Ok(AcceptedLink {
             id: invitation.ticket.short_secret().id(),
             link: Self::link_in(text)?,
