@@ -99,7 +99,7 @@ pub(crate) async fn serve(
                 Watched::Links(links)
             }
             call => {
-                let reply = spawn_blocking(move || node.serve_host_request(&peer, &request));
+                let reply = spawn_blocking(move || node.mirror().serve(&peer, &request));
                 drop(respond.send(reply.await?));
                 sleep(call.map_or(REQUEST_PAUSE, |_| ANONYMOUS_PAUSE)).await;
                 continue;
@@ -127,7 +127,7 @@ fn replies(node: &Node, all: &[(String, Watched)]) -> Result<Vec<Option<Vec<u8>>
         Watched::Links(links) => links.clone(),
         Watched::Communities(_) => Vec::new(),
     });
-    let mut replies = node.serve_watches(&Vec::from_iter(links))?;
+    let mut replies = node.mirror().serve_watches(&Vec::from_iter(links))?;
     for ((peer, watched), reply) in all.iter().zip(&mut replies) {
         if let Watched::Communities(watches) = watched {
             *reply = node.communities().serve_watch(peer, watches)?;

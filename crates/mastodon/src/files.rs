@@ -18,7 +18,8 @@ pub(crate) async fn serve(state: &Arc<State>, signed: &str, request: &Parts) -> 
     // Comparing hashes takes the same time wherever they differ.
     let token = state
         .node
-        .tokens()?
+        .tokens()
+        .all()?
         .into_iter()
         .find(|token| {
             !token.suspended && sha256(token.sign(path).as_bytes()) == sha256(mac.as_bytes())

@@ -131,7 +131,8 @@ async fn handle(state: Arc<State>, request: Request) -> Result {
     }
     let mut params = Params::default();
     params.parse(query.as_bytes()).map_err(Error::malformed)?;
-    let token = secret(&parts, &params).map_or(Ok(None), |secret| state.node.token(secret))?;
+    let token =
+        secret(&parts, &params).map_or(Ok(None), |secret| state.node.tokens().find(secret))?;
     let mut call = Call {
         state,
         base,

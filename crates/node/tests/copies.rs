@@ -36,7 +36,7 @@ fn both_histories_are_kept_and_a_removal_stands() {
         let late = ada.write("friends", "late", &[]);
         assert_eq!(ada.texts(), ["before", "between", "early", "late"]);
         assert!(!can_open(&bea, &ada, late) && has(&ada, AccountProblem::StaleFriends));
-        ada.confirm_friends(None).unwrap();
+        ada.friends().confirm(None).unwrap();
         assert!(can_open(&bea, &ada, early) && can_open(&bea, &ada, late));
         assert!(!can_open(&cy, &ada, late) && (is_image || !can_open(&cy, &ada, early)));
         assert_eq!(warnings(ada.home(), ada.now()).unwrap(), [""; 0]);
@@ -138,7 +138,7 @@ fn two_copies_in_use_converge_and_say_so() {
             }
             one.catch_up(&bea);
             if round < 2 {
-                one.confirm_friends(None).unwrap();
+                one.friends().confirm(None).unwrap();
             }
             settle(&[one, &bea]);
         }

@@ -33,7 +33,7 @@ fn edit_group(owner: &User, add: &[&User], remove: &[&User], history: bool) {
         history,
         create: true,
     };
-    owner.edit_group("Family", &edit).unwrap();
+    owner.friends().edit_group("Family", &edit).unwrap();
 }
 
 fn follower_of(author: &User) -> User {
@@ -191,7 +191,9 @@ fn blocking_a_friend_removes_them() {
     let [ada, bea, cy] = three_friends();
     ada.write("friends", "old", &[]);
     sync(&[&ada, &bea, &cy]);
-    ada.block(Purge::Account(cy.account())).unwrap();
+    ada.moderation()
+        .block(Purge::Account(cy.account()))
+        .unwrap();
     ada.write("friends", "new", &[]);
     sync(&[&ada, &bea, &cy]);
     assert_eq!(bea.texts(), ["old", "new"]);
@@ -364,7 +366,7 @@ fn a_follower_mirrors_serves_and_drops_encrypted_files() {
     sync(&[&ada, &follower]);
     assert!(follower.texts().is_empty());
     bea.fetch(&follower, ada.account());
-    bea.sync_friends().unwrap();
+    bea.friends().sync().unwrap();
     assert_eq!(posts.map(|post| bea.attachment(post)), sounds.map(Some));
 
     let stored = |user: &User| user.home().store().read().unwrap().kept().unwrap().bytes;

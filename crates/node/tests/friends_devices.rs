@@ -25,7 +25,7 @@ pub(crate) fn second_device(first: &User) -> User {
             .store()
             .write(|writer| writer.put_grant(&grant))
             .unwrap();
-        one.approve_device(device(other), true).unwrap();
+        one.devices().approve(device(other), true).unwrap();
     }
     second
 }
@@ -108,7 +108,7 @@ fn a_new_device_gets_friends_groups_and_earlier_posts() {
         create: true,
         ..GroupEdit::default()
     };
-    ada.edit_group("family", &edit).unwrap();
+    ada.friends().edit_group("family", &edit).unwrap();
     let sound = audio(10, 1);
     let old = ada.write("family", "old", &[&sound]);
     bea.write("friends", "from Bea", &[]);
@@ -116,7 +116,7 @@ fn a_new_device_gets_friends_groups_and_earlier_posts() {
 
     let laptop = second_device(&ada);
     laptop.fetch(&ada, ada.account());
-    laptop.sync_friends().unwrap();
+    laptop.friends().sync().unwrap();
     assert!(laptop.snapshot().unwrap().lacks_friend_keys().unwrap());
     sync(&[&ada, &laptop]);
     assert!(!laptop.snapshot().unwrap().lacks_friend_keys().unwrap());
@@ -148,7 +148,7 @@ fn two_devices_post_relay_and_change_friends_while_apart() {
     laptop.write("friends", "from the laptop", &[]);
     for device in [&phone, &laptop] {
         device.fetch(&bea, bea.account());
-        device.sync_friends().unwrap();
+        device.friends().sync().unwrap();
     }
     let all = [&phone, &laptop, &bea, &cy, &dan];
     sync(&all);
@@ -217,7 +217,7 @@ fn a_friend_that_a_revoked_device_added_waits_for_confirmation() {
     assert_eq!(bea.texts(), ["afterwards"]);
     assert!(!can_open(&thief, &ada, post));
 
-    ada.confirm_friends(None).unwrap();
+    ada.friends().confirm(None).unwrap();
     sync(&[&ada, &thief]);
     assert_eq!(thief.texts(), ["afterwards"]);
 }
@@ -256,7 +256,7 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     restore_guard::is_up_to_date(restored.home()).unwrap();
     restore_guard::note_synced(restored.home()).unwrap();
     // It has the lost device's key, which may have signed a removal that no peer has.
-    restored.confirm_friends(None).unwrap();
+    restored.friends().confirm(None).unwrap();
     restored.write("friends", "after the restore", &[]);
     sync(&[&restored, &bea, &cy]);
     let texts = ["old", "from Bea", "after the backup", "after the restore"];

@@ -94,7 +94,7 @@ fn a_flood_of_requests_is_bounded_and_does_not_displace_known_accounts() {
     let request = |from: &User| {
         from.add(&ada, false);
         from.fetch(&ada, ada.account());
-        from.sync_friends().unwrap();
+        from.friends().sync().unwrap();
         requests(from.home(), ada.account())
     };
     for number in 0..103 {
@@ -106,7 +106,7 @@ fn a_flood_of_requests_is_bounded_and_does_not_displace_known_accounts() {
     let target = ourspace_node::api::FollowTarget::Account(bea.account());
     ada.follow(&target, &Default::default()).unwrap();
     deliver(&ada, request(&bea));
-    ada.sync_friends().unwrap();
+    ada.friends().sync().unwrap();
 
     let snapshot = ada.snapshot().unwrap();
     assert_eq!(snapshot.friends().unwrap().len(), 101);

@@ -202,7 +202,8 @@ fn a_large_group_repairs_what_a_new_member_has_missed() {
     let users = users(8);
     let all = Vec::from_iter(&users);
     let id = all[0]
-        .create_chat(
+        .chats()
+        .create(
             "Family",
             &Vec::from_iter(all[1..7].iter().map(|one| one.account())),
         )

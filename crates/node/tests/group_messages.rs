@@ -22,10 +22,11 @@ fn a_wrong_clock_decides_nothing(days: i64) {
     bea.say(id, "first");
     settle(&[&ada, &laptop, &bea, &cy]);
     cy.with_clock(days * DAY.cast_signed())
+        .messages()
         .send_text(id.into(), "wrong", None, None)
         .unwrap();
     settle(&[&ada, &laptop, &cy]);
-    ada.mark_messages_read(id).unwrap();
+    ada.node.messages().mark_read(id).unwrap();
     let reply = ada.say(id, "reply");
     settle(&[&ada, &laptop, &cy]);
     invite(id, &bea, &dan, &[]);
@@ -112,7 +113,9 @@ fn the_original_of_an_edited_message_is_erased_and_the_edit_stands_in_for_it() {
     ada.say(id, "second");
     settle(&[&ada, &bea]);
     assert!(bea.stores("zqoriginal"));
-    ada.change_message(id, first, MessageChange::Edit("edited".to_owned()))
+    ada.node
+        .messages()
+        .change(id, first, MessageChange::Edit("edited".to_owned()))
         .unwrap();
     settle(&[&ada, &bea]);
     assert!(!bea.stores("zqoriginal"));
@@ -125,7 +128,9 @@ fn the_original_of_an_edited_message_is_erased_and_the_edit_stands_in_for_it() {
     // Once everyone has it, the author need not wait.
     settle(&[&ada, &bea, &cy]);
     let third = ada.say(id, "zqthird");
-    ada.change_message(id, third, MessageChange::Edit("third".to_owned()))
+    ada.node
+        .messages()
+        .change(id, third, MessageChange::Edit("third".to_owned()))
         .unwrap();
     settle(&[&ada, &bea, &cy]);
     assert!(![&ada, &bea, &cy].iter().any(|one| one.stores("zqthird")));
@@ -177,15 +182,19 @@ fn the_longest_edit_fits_beside_an_audience_of_50() {
     ada.set_timer(id, 28 * DAY);
     let first = ada.say(id, "first");
     let reply = ada
+        .node
+        .messages()
         .send_text(id.into(), "second", Some(first), None)
         .unwrap();
     let longest = "\"".repeat(MAX_TEXT);
-    ada.change_message(
-        id,
-        parse_id(&reply.id).unwrap(),
-        MessageChange::Edit(longest.clone()),
-    )
-    .unwrap();
+    ada.node
+        .messages()
+        .change(
+            id,
+            parse_id(&reply.id).unwrap(),
+            MessageChange::Edit(longest.clone()),
+        )
+        .unwrap();
     settle(&[&ada, &bea]);
     assert_eq!(bea.reads(id), ["first", &longest]);
 }

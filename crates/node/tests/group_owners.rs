@@ -33,7 +33,8 @@ fn a_group_outlives_one_owner_after_another() {
     ada.change(id, ChatChange::Owner(cy.account()));
     assert_owner(id, &[&ada, &bea, &cy, &dan], &cy);
     assert!(matches!(
-        ada.change_chat(id, vec![ChatChange::Owner(bea.account())]),
+        ada.chats()
+            .change(id, vec![ChatChange::Owner(bea.account())]),
         Err(ChatError::NotOwner)
     ));
     cy.change(id, ChatChange::Remove(ada.account()));
@@ -84,7 +85,7 @@ fn without_a_vault_a_new_device_is_invited_to_its_groups() {
 #[test]
 fn a_second_invitation_is_accepted_once_if_the_first_was_never_answered() {
     let [ada, bea] = ["ada", "bea"].map(User::named);
-    let id = ada.create_chat("Family", &[bea.account()]).unwrap().id;
+    let id = ada.chats().create("Family", &[bea.account()]).unwrap().id;
     settle(&[&ada, &bea]);
     ada.change(id, ChatChange::Remove(bea.account()));
     invite(id, &ada, &bea, &[]);

@@ -251,7 +251,7 @@ impl World {
             .filter(|(_, is)| *is)
             .map(|(friend, _)| friend.account())
             .collect();
-        self.owner.confirm_friends(Some(&real)).unwrap();
+        self.owner.friends().confirm(Some(&real)).unwrap();
     }
 
     fn revoke(&mut self) {

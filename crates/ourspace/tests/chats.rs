@@ -257,7 +257,7 @@ fn the_outbox_gains_each_new_message_and_loses_a_deleted_one() {
     let node = ada.daemon().node();
     let to = id.parse::<ourspace_protocol::tox::Peer>().unwrap().into();
     let outbox_after = |text: &str| {
-        node.send_text(to, text, None, None).unwrap();
+        node.messages().send_text(to, text, None, None).unwrap();
         until("it is sent", || last(&ada, id)["status"] == "sent");
         let slots: Vec<Value> = node
             .home()

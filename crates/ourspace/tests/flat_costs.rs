@@ -173,7 +173,7 @@ fn numbers_the_newest_posts_first(user: &Node) {
             .numbered_timeline(Authors::Profile(node.account()), range, |_| true)
             .unwrap()
     };
-    while node.number_posts().unwrap() {}
+    while node.numeric_ids().number_posts().unwrap() {}
     let first = numbered();
     assert!((100..1_500).contains(&first.len()));
     assert!(
@@ -183,7 +183,7 @@ fn numbers_the_newest_posts_first(user: &Node) {
             .lacks_ids_above(first[99].0)
             .unwrap()
     );
-    while node.number_older_posts().unwrap() {}
+    while node.numeric_ids().number_older_posts().unwrap() {}
     let all = numbered();
     assert_eq!((all.len(), &all[..100]), (2_012, &first[..100]));
 }

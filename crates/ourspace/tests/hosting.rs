@@ -283,7 +283,7 @@ fn a_request_is_bound_to_its_sender_and_to_the_device_key() {
         let signed = request.sign(user.grant.get(), ("device", &code.peer), |digest| {
             signer.device.sign_digest(digest)
         });
-        let response = mirror.daemon().node().serve_host_request(sender, &signed);
+        let response = mirror.daemon().node().mirror().serve(sender, &signed);
         serde_json::from_slice::<Value>(&response).unwrap()["refused"].clone()
     };
     assert_eq!(refusal(None, &user, "device"), "not_paired");

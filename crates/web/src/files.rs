@@ -97,7 +97,7 @@ async fn remote(
     let wait = Duration::from_millis(if path.ends_with(".jpg") { 1500 } else { 20_000 });
     let node = Arc::clone(node);
     let wanted = path.to_owned();
-    let found = spawn_blocking(move || node.remote_file(account, &wanted, wait));
+    let found = spawn_blocking(move || node.connections().remote_file(account, &wanted, wait));
     Some(match found.await.ok()?.ok()?? {
         RemoteFile::Ready(file, extension) => site::media_file(request, path, (file, extension)),
         RemoteFile::Pending if attempt < MAX_REDIRECTS => {

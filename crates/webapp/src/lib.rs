@@ -80,7 +80,7 @@ async fn run() -> Result<()> {
         opened => opened?,
     };
     let running = Running::start(home)?;
-    running.node.erase_unprotected_key()?;
+    running.node.phrases().erase_unprotected_key()?;
     let site = Site::new(Arc::clone(running.node.home()), Arc::clone(&running.served))?;
     app.serve_shared(Arc::new(site), Arc::clone(&running.node));
     server.await?

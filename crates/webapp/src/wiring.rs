@@ -155,7 +155,7 @@ async fn messages(node: Arc<Node>, stop: CancellationToken) -> Result<()> {
     if let Some(messenger) = node.daemon().messenger() {
         let watcher = watch_for_messages(node.home());
         tokio::select! {
-            result = node.serve_messages(messenger.reset(), None) => result?,
+            result = node.messages().serve(messenger.reset(), None) => result?,
             _ = stop.run_until_cancelled(messenger.forward_changes(watcher)) => {}
         }
     }

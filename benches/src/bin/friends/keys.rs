@@ -57,7 +57,7 @@ fn with_friends(folder: &Path, count: usize) -> Result<(Node, Vec<Account>)> {
             writer.private().put_device_key(&key)?;
             writer.private().put_status(&status)
         })?;
-        node.add_friends(&[key.account], false)?;
+        node.friends().add(&[key.account], false)?;
         friends.push(key.account);
     }
     publish(&node)?;
@@ -117,7 +117,7 @@ pub(crate) fn measure(folder: &Path) -> Result<()> {
     let mut removals = Vec::new();
     let mut epochs = Vec::new();
     for friend in &friends[..REMOVALS] {
-        removals.push(cost(&many, || Ok(many.remove_friends(&[*friend])?))?);
+        removals.push(cost(&many, || Ok(many.friends().remove(&[*friend])?))?);
         epochs.push(cost(&many, || publish(&many))?);
     }
     let mut posts = [Vec::new(), Vec::new()];

@@ -52,7 +52,7 @@ impl MastodonServer {
     }
 
     fn settings(&self) -> Result<ServerSettings> {
-        let mut settings = self.node.mastodon_api()?.settings;
+        let mut settings = self.node.apps().mastodon_api()?.settings;
         settings.enabled |= self.fixed.is_some();
         settings.external_url = self
             .external_url
@@ -106,13 +106,13 @@ impl MastodonServer {
         let node = Arc::clone(&self.node);
         let stopped = stop.clone();
         let prepared = spawn_blocking(move || {
-            if let Err(error) = node.report_listener(&listener) {
+            if let Err(error) = node.apps().report_listener(&listener) {
                 tracing::warn!(%error, "could not save the state of the Mastodon API");
             }
             while listener.url.is_some()
                 && !stopped.is_cancelled()
-                && (node.number_posts().unwrap_or(false)
-                    || node.number_older_posts().unwrap_or(false))
+                && (node.numeric_ids().number_posts().unwrap_or(false)
+                    || node.numeric_ids().number_older_posts().unwrap_or(false))
             {
                 // The write lock is not fair.
                 std::thread::sleep(Duration::from_millis(5));

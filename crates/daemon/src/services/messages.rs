@@ -76,7 +76,7 @@ impl Messages {
             .tox
             .as_ref()
             .and_then(|options| self.start_tox(options).inspect_err(log).ok());
-        Ok(self.node.run_messenger(inputs, tox)?)
+        Ok(self.node.messages().run(inputs, tox)?)
     }
 
     fn start_tox(&self, options: &Options) -> Result<Box<dyn Tox>> {

@@ -87,6 +87,7 @@ fn recipient(call: &Call) -> Result<Account> {
         {
             all.insert(
                 call.node
+                    .names()
                     .searched_account(handle.trim_start_matches('@'), false)
                     .ok_or_else(unclear)?,
             );
@@ -130,7 +131,7 @@ pub(super) fn send(call: &Call) -> Result {
 
 /// Sends each file and then the text as a message, and returns the ID of the last one.
 fn deliver(call: &Call, with: Account) -> Result<String> {
-    let to = call.node.addressee(&with.to_string())?;
+    let to = call.node.messages().addressee(&with.to_string())?;
     let text = text(call);
     let uploads = media::attached(call)?;
     let mut ids = Vec::new();
@@ -147,7 +148,11 @@ fn deliver(call: &Call, with: Account) -> Result<String> {
             Some((recipient, id)) if *recipient == with => id.clone(),
             _ => {
                 upload
-                    .read(|file| call.node.send_file(to, &name, file, Default::default()))??
+                    .read(|file| {
+                        call.node
+                            .messages()
+                            .send_file(to, &name, file, Default::default())
+                    })??
                     .id
             }
         };
@@ -155,7 +160,7 @@ fn deliver(call: &Call, with: Account) -> Result<String> {
         ids.push(id);
     }
     if ids.is_empty() || !text.is_empty() {
-        ids.push(call.node.send_text(to, &text, None, None)?.id);
+        ids.push(call.node.messages().send_text(to, &text, None, None)?.id);
     }
     lock(&call.uploads).remove(&uploads);
     if ids.len() > 1 {
@@ -178,7 +183,8 @@ pub(super) fn delete(call: &Call, with: Account, message: &MessageView) -> Resul
 pub(super) fn change(call: &Call, message: &MessageView, change: MessageChange) -> Result<()> {
     Ok(call
         .node
-        .change_message(
+        .messages()
+        .change(
             message.contact,
             parse_id(&message.id).ok_or_else(Error::not_found)?,
             change,
@@ -229,7 +235,7 @@ pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Resu
 fn read(call: &Call) -> Result {
     needs_messages(call)?;
     let account = call.account(&call.id)?;
-    call.node.mark_messages_read(Peer::Account(account))?;
+    call.node.messages().mark_read(Peer::Account(account))?;
     call.show(|view| {
         view.conversation(
             account,

@@ -173,8 +173,8 @@ fn replace(call: &Call, old: &str, new: Option<Titled>) -> Result<()> {
     for word in changed {
         let ends = filters.values().filter(|(_, words)| words.contains(&word));
         match ends.max_by_key(|(until, _)| until.unwrap_or(Millis::MAX)) {
-            Some((until, _)) => call.node.mute(&Muted::Word(word), *until)?,
-            None => call.node.unmute(&Muted::Word(word))?,
+            Some((until, _)) => call.node.moderation().mute(&Muted::Word(word), *until)?,
+            None => call.node.moderation().unmute(&Muted::Word(word))?,
         }
     }
     Ok(APP_FILTERS.set(call.node.home(), &stored)?)
@@ -201,6 +201,7 @@ fn update(call: &Call, (old, (mut until, mut words)): Titled) -> Result {
     replace(call, &old, Some((title.to_owned(), new.clone())))?;
     if let Ok(id) = call.id.parse() {
         call.node
+            .numeric_ids()
             .reassign_id(id, &Entity::Filter(title.to_owned()))?;
     }
     call.show(|view| filter(view, title, &new))
@@ -224,6 +225,8 @@ fn change_word(call: &Call) -> Result {
 }
 
 fn delete_word(call: &Call) -> Result {
-    call.node.unmute(&Muted::Word(word(call, &call.id)?))?;
+    call.node
+        .moderation()
+        .unmute(&Muted::Word(word(call, &call.id)?))?;
     done()
 }

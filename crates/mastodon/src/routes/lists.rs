@@ -128,7 +128,7 @@ fn save(call: &Call, old: Option<&str>) -> Result {
     rename(call, old, Some(title))?;
     let list = Entity::List(title.to_owned());
     if let Ok(id) = call.id.parse() {
-        call.node.reassign_id(id, &list)?;
+        call.node.numeric_ids().reassign_id(id, &list)?;
     }
     call.show(|view| entity(view, list.clone()))
 }
@@ -141,8 +141,12 @@ fn rename(call: &Call, old: Option<&str>, new: Option<&str>) -> Result<()> {
     names.remove(old);
     names.extend(new.clone());
     match new {
-        Some(new) => call.node.rename_list(old, &new)?,
-        None => drop(call.node.change_lists(|lists| drop(lists.remove(old)))?),
+        Some(new) => call.node.custom_feeds().rename_list(old, &new)?,
+        None => drop(
+            call.node
+                .moderation()
+                .change_lists(|lists| drop(lists.remove(old)))?,
+        ),
     }
     Ok(APP_LISTS.set(call.node.home(), &names)?)
 }
@@ -155,12 +159,13 @@ fn edit<const ADD: bool>(call: &Call) -> Result {
         .into_iter()
         .map(|id| call.account(id))
         .collect::<Result<Vec<_>>>()?;
-    let fits = call
-        .node
-        .change_lists(|lists| match lists.entry(name).or_default() {
-            members if ADD => members.extend(accounts),
-            members => members.retain(|one| !accounts.contains(one)),
-        })?;
+    let fits =
+        call.node
+            .moderation()
+            .change_lists(|lists| match lists.entry(name).or_default() {
+                members if ADD => members.extend(accounts),
+                members => members.retain(|one| !accounts.contains(one)),
+            })?;
     if fits {
         done()
     } else {

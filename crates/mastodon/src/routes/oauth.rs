@@ -66,7 +66,8 @@ fn register(call: &Call) -> Result {
     );
     let (id, secret) = call
         .node
-        .register_app(name, &redirects, &scopes)
+        .apps()
+        .register(name, &redirects, &scopes)
         .map_err(|error| match error {
             AppError::Refused(_, why) => Error::refused(why),
             error => error.into(),
@@ -107,7 +108,7 @@ fn authorize(call: &Call) -> Result {
         )
         .into());
     }
-    let ticket = call.node.request_authorization(params(call)?)?;
+    let ticket = call.node.apps().request_authorization(params(call)?)?;
     // A browser behind the proxy may not reach the web app.
     let next = match call.origins.external.as_ref() == Some(&call.base) {
         true => format!("{}/oauth/wait/{ticket}", call.base),
@@ -120,11 +121,13 @@ fn token(call: &Call) -> Result {
     let (scope, secret) = match call.params.get("grant_type") {
         Some("authorization_code") => call
             .node
+            .apps()
             .redeem_code(&params(call)?)
             .map(|(token, secret)| (token.app_scopes().unwrap_or_default().to_owned(), secret)),
         Some("client_credentials") => call
             .node
-            .check_app(&params(call)?)
+            .apps()
+            .check(&params(call)?)
             .map(|()| ("read".to_owned(), APP_TOKEN.to_owned())),
         _ => Err(AppError::Refused(
             "unsupported_grant_type",
@@ -144,9 +147,10 @@ fn token(call: &Call) -> Result {
 fn revoke(call: &Call) -> Result {
     if let Some(token) = call
         .node
-        .token(call.params.get("token").unwrap_or_default())?
+        .tokens()
+        .find(call.params.get("token").unwrap_or_default())?
     {
-        call.node.revoke_token(token.made)?;
+        call.node.tokens().revoke(token.made)?;
     }
     done()
 }

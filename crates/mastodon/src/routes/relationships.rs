@@ -93,20 +93,20 @@ pub(super) fn expiry(call: &Call) -> Result<Option<u64>> {
 
 pub(super) fn set_mute(call: &Call, muted: &Muted) -> Result<()> {
     Ok(match call.is_on() {
-        true => call.node.mute(muted, expiry(call)?),
-        false => call.node.unmute(muted),
+        true => call.node.moderation().mute(muted, expiry(call)?),
+        false => call.node.moderation().unmute(muted),
     }?)
 }
 
 fn block(call: &Call, account: Account) -> Result<()> {
     if !call.is_on() {
-        return Ok(call.node.unblock(Purge::Account(account))?);
+        return Ok(call.node.moderation().unblock(Purge::Account(account))?);
     }
     // Blocking ends a friendship.
     if call.snapshot()?.friend_state(account)?.is_some() {
         call.needs_friends()?;
     }
-    Ok(call.node.block(Purge::Account(account))?)
+    Ok(call.node.moderation().block(Purge::Account(account))?)
 }
 
 fn mutes(call: &Call) -> Result {
@@ -139,7 +139,9 @@ fn requests(call: &Call) -> Result<Vec<Account>> {
 fn answer(call: &Call, account: Account) -> Result<()> {
     match requests(call)?.contains(&account) {
         false => Err(Error::not_found()),
-        true if call.path.contains("authorize") => Ok(call.node.add_friends(&[account], false)?),
-        true => Ok(call.node.remove_friends(&[account])?),
+        true if call.path.contains("authorize") => {
+            Ok(call.node.friends().add(&[account], false)?)
+        }
+        true => Ok(call.node.friends().remove(&[account])?),
     }
 }

@@ -61,7 +61,7 @@ fn query<'c>(call: &'c Call, name: &str) -> &'c str {
 /// The account that a text names exactly. Only `resolve` allows the network to be used.
 fn resolve(call: &Call, text: &str) -> Option<Account> {
     match text.parse::<FollowTarget>() {
-        _ if !call.params.flag("resolve") => call.node.searched_account(text, false),
+        _ if !call.params.flag("resolve") => call.node.names().searched_account(text, false),
         Ok(target) if let Ok(account) = call.node.locate(&target) => Some(account),
         _ if text.contains('.') && !text.contains([' ', '/']) => call
             .node
@@ -89,6 +89,7 @@ fn lookup(call: &Call) -> Result {
         };
         let found = call
             .node
+            .names()
             .searched_account(acct, false)
             .or_else(|| known(view).ok()?.into_iter().find(has_handle));
         view.profile(found.ok_or_else(Error::not_found)?)

@@ -80,6 +80,7 @@ fn context(call: &Call) -> Result {
     }
     let (account, item) = call.post(&call.id)?;
     call.node
+        .connections()
         .fetch_replies(account, item.id, Duration::from_secs(1));
     call.show(|view| {
         let mut ancestors = Vec::new();

@@ -75,6 +75,7 @@ fn profile(call: &Call) -> Result {
         });
     }
     call.node
+        .connections()
         .fetch_foreign(account, None, std::time::Duration::from_secs(1));
     let tag = params.get("tagged").map(str::to_lowercase);
     timeline(call, Authors::Profile(account), |item| {

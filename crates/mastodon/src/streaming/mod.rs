@@ -109,6 +109,7 @@ impl Connection {
 fn is_authorized(call: &Call) -> bool {
     call.node
         .tokens()
+        .all()
         .is_ok_and(|all| call.token.as_ref().is_some_and(|token| all.contains(token)))
 }
 

@@ -37,7 +37,8 @@ impl Call {
     /// Renders a response. If it needs new IDs, they are assigned in one transaction, and it is rendered again.
     pub(crate) fn render<T>(&self, render: impl Fn(&View<'_>) -> Result<T>) -> Result<T> {
         // On a full disk, the posts that have IDs can still be read.
-        while !self.stop.is_cancelled() && self.node.number_posts().unwrap_or(false) {}
+        while !self.stop.is_cancelled() && self.node.numeric_ids().number_posts().unwrap_or(false) {
+        }
         for _ in 0..MAX_PASSES {
             let (view, value) = loop {
                 let view = View {
@@ -50,7 +51,7 @@ impl Call {
                 let value = render(&view);
                 if !view.is_partial.get()
                     || self.stop.is_cancelled()
-                    || self.node.number_older_posts().is_err()
+                    || self.node.numeric_ids().number_older_posts().is_err()
                 {
                     break (view, value);
                 }
@@ -60,7 +61,7 @@ impl Call {
                 return value;
             }
             drop(view);
-            self.node.assign_ids(&unnumbered)?;
+            self.node.numeric_ids().assign_ids(&unnumbered)?;
         }
         Err(Error::internal(
             "the store changes faster than IDs are assigned",

@@ -19,21 +19,32 @@ use crate::{
     publishing::attach::random_seed,
 };
 
+#[derive(Clone, Copy, Debug)]
+pub struct Access<'n>(&'n Node);
+
 impl Node {
+    /// Browser logins, phone access and the account password.
+    #[must_use]
+    pub fn access(&self) -> Access<'_> {
+        Access(self)
+    }
+}
+
+impl Access<'_> {
     /// The state of phone access, and the signed-in browsers.
     ///
     /// # Errors
     /// [`AccessError::File`].
-    pub fn phone_access(&self) -> Result<PhoneView, AccessError> {
-        let state = State::read(self.home().path())?;
-        let listeners = self.daemon().phone_listeners();
+    pub fn phone(self) -> Result<PhoneView, AccessError> {
+        let state = State::read(self.0.home().path())?;
+        let listeners = self.0.daemon().phone_listeners();
         let running = listeners.is_some();
         let listeners = listeners.unwrap_or_default();
         let is_served = |origin: &str| listeners.endpoints.iter().any(|one| one.url == origin);
         let logins = state
             .logins
             .iter()
-            .filter(|login| login.is_current(self.now()));
+            .filter(|login| login.is_current(self.0.now()));
         let logins = logins.map(|login| LoginView {
             id: login.id(),
             name: login.name.clone(),
@@ -59,15 +70,11 @@ impl Node {
     ///
     /// # Errors
     /// [`AccessError::TorOnly`].
-    pub fn set_phone_access(
-        &self,
-        lan: Option<bool>,
-        tor: Option<bool>,
-    ) -> Result<PhoneView, AccessError> {
-        if lan == Some(true) && self.home().is_tor_only()? {
+    pub fn set_phone(self, lan: Option<bool>, tor: Option<bool>) -> Result<PhoneView, AccessError> {
+        if lan == Some(true) && self.0.home().is_tor_only()? {
             return Err(AccessError::TorOnly);
         }
-        self.update_access(|state| {
+        self.update(|state| {
             let switches = &mut state.switches;
             switches.lan = lan.unwrap_or(switches.lan);
             switches.tor = tor.unwrap_or(switches.tor);
@@ -77,16 +84,16 @@ impl Node {
             state.codes.clear();
             Ok(())
         })?;
-        self.phone_access()
+        self.phone()
     }
 
     /// Creates a pairing link for each endpoint. Earlier links stop working.
     ///
     /// # Errors
     /// [`AccessError`] if nothing listens for phones.
-    pub fn create_pairing(&self) -> Result<Pairing, AccessError> {
-        let view = self.phone_access()?;
-        let now = self.now();
+    pub fn create_pairing(self) -> Result<Pairing, AccessError> {
+        let view = self.phone()?;
+        let now = self.0.now();
         let mut links = match view {
             PhoneView {
                 lan: false,
@@ -100,7 +107,7 @@ impl Node {
                 .map_or(AccessError::NoNetwork, AccessError::Listener)),
             view => Ok(view.listeners.endpoints),
         }?;
-        self.update_access(|state| {
+        self.update(|state| {
             state.codes.clear();
             for link in &mut links {
                 let (credential, code) = Credential::generate(&link.url, now)?;
@@ -119,8 +126,8 @@ impl Node {
     ///
     /// # Errors
     /// [`AccessError::InvalidCode`].
-    pub fn check_pairing(&self, code: &str, browser: &Browser) -> Result<(), AccessError> {
-        State::read(self.home().path())?.code(code, browser, self.now())
+    pub fn check_pairing(self, code: &str, browser: &Browser) -> Result<(), AccessError> {
+        State::read(self.0.home().path())?.code(code, browser, self.0.now())
     }
 
     /// Exchanges a pairing code for the secret of a new login. The codes that were created with it
@@ -128,12 +135,12 @@ impl Node {
     ///
     /// # Errors
     /// [`AccessError::InvalidCode`].
-    pub fn pair(&self, code: &str, browser: &Browser) -> Result<String, AccessError> {
+    pub fn pair(self, code: &str, browser: &Browser) -> Result<String, AccessError> {
         self.check_pairing(code, browser)?;
-        self.update_access(|state| {
-            state.code(code, browser, self.now())?;
+        self.update(|state| {
+            state.code(code, browser, self.0.now())?;
             state.codes.clear();
-            state.sign_in(browser, false, self.now())
+            state.sign_in(browser, false, self.0.now())
         })
     }
 
@@ -141,7 +148,7 @@ impl Node {
     ///
     /// # Errors
     /// [`AccessError`]: a wrong password, or too many.
-    pub fn sign_in(&self, password: &str, browser: &Browser) -> Result<String, AccessError> {
+    pub fn sign_in(self, password: &str, browser: &Browser) -> Result<String, AccessError> {
         // Checked first, so that the answer is the same whether or not it is the right one.
         // The browser app has no password, and leaves out the large dictionaries.
         if !ourspace_platform::IN_BROWSER
@@ -151,15 +158,15 @@ impl Node {
             return Err(AccessError::WeakSignIn);
         }
         self.unlock(password, browser.channel)?;
-        self.update_access(|state| state.sign_in(browser, true, self.now()))
+        self.update(|state| state.sign_in(browser, true, self.0.now()))
     }
 
     /// Signs out a browser. Unused pairing codes go too, because it may have created them.
     ///
     /// # Errors
     /// [`AccessError::UnknownLogin`].
-    pub fn revoke_login(&self, id: &str) -> Result<(), AccessError> {
-        self.update_access(|state| {
+    pub fn revoke_login(self, id: &str) -> Result<(), AccessError> {
+        self.update(|state| {
             let found = state
                 .logins
                 .iter()
@@ -172,8 +179,8 @@ impl Node {
 
     /// Whether the account key, and so a password, is on this device.
     #[must_use]
-    pub fn has_password(&self) -> bool {
-        self.home().keystore_path().exists()
+    pub fn has_password(self) -> bool {
+        self.0.home().keystore_path().exists()
     }
 
     /// Encrypts the account key with a new password, and signs out the browsers that signed in with
@@ -183,7 +190,7 @@ impl Node {
     /// # Errors
     /// [`AccessError`]; the old password then stays.
     pub fn change_password(
-        &self,
+        self,
         old: &str,
         new: &str,
         channel: Channel,
@@ -191,24 +198,24 @@ impl Node {
         if Strength::of(new) == Strength::TooWeak {
             return Err(AccessError::WeakPassword);
         }
-        if !self.has_password() && self.encryption()?.on {
-            encryption::unlock(self.home().path(), old, channel, self.now())?;
-            return Ok(encryption::rewrap(self.home(), new)?);
+        if !self.has_password() && self.0.encryption()?.on {
+            encryption::unlock(self.0.home().path(), old, channel, self.0.now())?;
+            return Ok(encryption::rewrap(self.0.home(), new)?);
         }
         let from_phrase = Mnemonic::parse(old).and_then(|phrase| phrase.account_key());
         let key = match from_phrase {
-            Ok(key) if key.address() == self.account() && self.has_password() => key,
+            Ok(key) if key.address() == self.0.account() && self.has_password() => key,
             _ => self.unlock(old, channel)?,
         };
-        self.update_access(|state| {
+        self.update(|state| {
             state.logins.retain(|login| !login.by_password);
             state.codes.clear();
             Ok(())
         })?;
         // Two changes at once would share the keystore's temporary file.
-        let _lock = State::lock(self.home().path())?;
-        keystore::replace(&self.home().keystore_path(), &key, new)?;
-        crate::recovery::backup::automatic::change_password(self.home(), new);
+        let _lock = State::lock(self.0.home().path())?;
+        keystore::replace(&self.0.home().keystore_path(), &key, new)?;
+        crate::recovery::backup::automatic::change_password(self.0.home(), new);
         Ok(())
     }
 
@@ -216,27 +223,42 @@ impl Node {
     ///
     /// # Errors
     /// [`AccessError`]: a wrong password, or too many.
-    pub fn unlock(&self, password: &str, channel: Channel) -> Result<SecretKey, AccessError> {
+    pub fn unlock(self, password: &str, channel: Channel) -> Result<SecretKey, AccessError> {
         if !self.has_password() {
             return Err(AccessError::NoPassword);
         }
-        let open = || Ok(keystore::open(&self.home().keystore_path(), password)?);
-        self.password_attempts.attempt(channel, self.now(), open)
+        let open = || Ok(keystore::open(&self.0.home().keystore_path(), password)?);
+        self.0
+            .password_attempts
+            .attempt(channel, self.0.now(), open)
     }
 
-    /// Restarts the node without its account, for a recovery. Returns where the data directory will be.
-    pub fn retire(&self) -> Result<PathBuf, RetireError> {
-        let destination = retire::destination(self.home())?;
-        retire::request(self.home())?;
-        self.daemon().restart();
-        Ok(destination)
-    }
-
-    fn update_access<T>(
-        &self,
+    fn update<T>(
+        self,
         change: impl FnOnce(&mut State) -> Result<T, AccessError>,
     ) -> Result<T, AccessError> {
-        disk::make_room(self.home().path(), Need::Delete);
-        State::update(self.home().path(), change).inspect(|_| self.refresh_clients())
+        disk::make_room(self.0.home().path(), Need::Delete);
+        State::update(self.0.home().path(), change).inspect(|_| self.0.refresh_clients())
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Devices<'n>(&'n Node);
+
+impl Node {
+    /// The account's devices.
+    #[must_use]
+    pub fn devices(&self) -> Devices<'_> {
+        Devices(self)
+    }
+}
+
+impl Devices<'_> {
+    /// Restarts the node without its account, for a recovery. Returns where the data directory will be.
+    pub fn retire(self) -> Result<PathBuf, RetireError> {
+        let destination = retire::destination(self.0.home())?;
+        retire::request(self.0.home())?;
+        self.0.daemon().restart();
+        Ok(destination)
     }
 }

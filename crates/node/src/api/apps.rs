@@ -69,21 +69,32 @@ impl State {
     }
 }
 
-/// Methods fail with an [`AppError`].
+#[derive(Clone, Copy, Debug)]
+pub struct Apps<'n>(&'n Node);
+
 impl Node {
-    fn apps(&self) -> Result<State, AppError> {
+    /// Apps that sign in with OAuth, and the Mastodon API.
+    #[must_use]
+    pub fn apps(&self) -> Apps<'_> {
+        Apps(self)
+    }
+}
+
+/// Methods fail with an [`AppError`].
+impl Apps<'_> {
+    fn all(self) -> Result<State, AppError> {
         Ok(State::current(
-            self.home().store().read()?.setting(STATE)?,
-            self.now(),
+            self.0.home().store().read()?.setting(STATE)?,
+            self.0.now(),
         ))
     }
 
-    fn change_apps<T>(
-        &self,
+    fn change<T>(
+        self,
         change: impl FnOnce(&mut State, &Writer<'_>) -> Result<T, AppError>,
     ) -> Result<T, AppError> {
-        self.home().store().write(|writer| {
-            let mut state = State::current(writer.setting(STATE)?, self.now());
+        self.0.home().store().write(|writer| {
+            let mut state = State::current(writer.setting(STATE)?, self.0.now());
             let value = change(&mut state, writer)?;
             writer.put_setting(STATE, &state)?;
             Ok(value)
@@ -91,8 +102,8 @@ impl Node {
     }
 
     /// Registers an app, which gives it no access. Returns its client ID and secret.
-    pub fn register_app(
-        &self,
+    pub fn register(
+        self,
         name: &str,
         redirects: &[String],
         scope: &str,
@@ -112,10 +123,10 @@ impl Node {
             name: apps::name(name)?,
             redirects: redirects.to_vec(),
             scope: apps::scope(scope)?,
-            created: self.now(),
+            created: self.0.now(),
             approved: false,
         };
-        self.change_apps(|state, _| {
+        self.change(|state, _| {
             let unapproved = || {
                 state
                     .apps
@@ -133,7 +144,7 @@ impl Node {
     }
 
     /// Starts a sign-in. Returns its ticket, a secret for the requesting browser.
-    pub fn request_authorization(&self, mut params: OAuthParams) -> Result<String, AppError> {
+    pub fn request_authorization(self, mut params: OAuthParams) -> Result<String, AppError> {
         params.scope = apps::scope(&params.scope)?;
         if !matches!(
             (params.code_challenge.len(), &*params.code_challenge_method),
@@ -147,13 +158,13 @@ impl Node {
             return Err(invalid("the state is longer than 2,000 bytes"));
         }
         let ticket = apps::secret()?;
-        let created = self.now();
+        let created = self.0.now();
         let mut user_code: String = random_seed()?[..8]
             .iter()
             .map(|byte| char::from(LETTERS[usize::from(*byte) % LETTERS.len()]))
             .collect();
         user_code.insert(4, '-');
-        self.change_apps(|state, _| {
+        self.change(|state, _| {
             let app = state.app(&params.client_id)?;
             if !app.redirects.contains(&params.redirect_uri) {
                 return Err(invalid(
@@ -186,13 +197,13 @@ impl Node {
     }
 
     /// An unanswered sign-in, by its ticket or its user code.
-    pub fn authorization(&self, key: &str) -> Result<Authorization, AppError> {
-        self.apps()?.unanswered(key).cloned()
+    pub fn authorization(self, key: &str) -> Result<Authorization, AppError> {
+        self.all()?.unanswered(key).cloned()
     }
 
     /// Answers that sign-in.
-    pub fn authorize(&self, key: &str, consent: Consent) -> Result<(), AppError> {
-        self.change_apps(|state, _| {
+    pub fn authorize(self, key: &str, consent: Consent) -> Result<(), AppError> {
+        self.change(|state, _| {
             let request = state.unanswered(key)?;
             request.consent = Some(consent);
             let client = request.params.client_id.clone();
@@ -203,12 +214,12 @@ impl Node {
 
     /// The sign-in with this ticket, and its outcome once it is answered.
     pub fn authorization_outcome(
-        &self,
+        self,
         ticket: &str,
     ) -> Result<(Option<Outcome>, Authorization), AppError> {
         let hash = digest(ticket.as_bytes());
         let request = self
-            .apps()?
+            .all()?
             .requests
             .into_iter()
             .find(|one| one.ticket_hash == hash)
@@ -217,17 +228,16 @@ impl Node {
     }
 
     /// Checks an app's client ID and secret.
-    pub fn check_app(&self, params: &OAuthParams) -> Result<(), AppError> {
-        (self.apps()?.app(&params.client_id)?.secret_hash
-            == digest(params.client_secret.as_bytes()))
-        .then_some(())
-        .ok_or(BAD_CLIENT)
+    pub fn check(self, params: &OAuthParams) -> Result<(), AppError> {
+        (self.all()?.app(&params.client_id)?.secret_hash == digest(params.client_secret.as_bytes()))
+            .then_some(())
+            .ok_or(BAD_CLIENT)
     }
 
     /// Exchanges a code, once, for a token and its secret. With PKCE, the client secret may be left out.
-    pub fn redeem_code(&self, params: &OAuthParams) -> Result<(Token, String), AppError> {
+    pub fn redeem_code(self, params: &OAuthParams) -> Result<(Token, String), AppError> {
         if params.code_verifier.is_empty() || !params.client_secret.is_empty() {
-            self.check_app(params)?;
+            self.check(params)?;
         }
         let hash = digest(params.code.trim().as_bytes());
         let secret = apps::secret()?;
@@ -236,7 +246,7 @@ impl Node {
         } else {
             digest(params.code_verifier.as_bytes())
         };
-        self.change_apps(|state, writer| {
+        self.change(|state, writer| {
             let request = state.requests.remove(
                 state
                     .requests
@@ -264,7 +274,7 @@ impl Node {
                 messages,
                 ..Scopes::default()
             };
-            let mut token = Token::new(&request.name, scope, scopes, &secret, self.now());
+            let mut token = Token::new(&request.name, scope, scopes, &secret, self.0.now());
             token.app = Some(AppGrant {
                 client: first.client_id.clone(),
                 scope: first.scope.clone(),
@@ -274,9 +284,9 @@ impl Node {
     }
 
     /// The state of the Mastodon API.
-    pub fn mastodon_api(&self) -> Result<ServerView, HomeError> {
-        let is_running = !self.daemon().health().is_empty();
-        let reader = self.home().store().read()?;
+    pub fn mastodon_api(self) -> Result<ServerView, HomeError> {
+        let is_running = !self.0.daemon().health().is_empty();
+        let reader = self.0.home().store().read()?;
         Ok(ServerView {
             settings: reader.setting(SERVER)?.unwrap_or_default(),
             listener: reader
@@ -288,7 +298,7 @@ impl Node {
 
     /// Switches it, and sets its external URL or clears it with an empty one.
     pub fn set_mastodon_api(
-        &self,
+        self,
         enabled: Option<bool>,
         external_url: Option<&str>,
     ) -> Result<(), AppError> {
@@ -299,7 +309,7 @@ impl Node {
                     .transpose()
             })
             .transpose()?;
-        self.writable(|node| {
+        self.0.writable(|node| {
             node.home().store().write(|writer| {
                 let old: ServerSettings = writer.setting(SERVER)?.unwrap_or_default();
                 Ok::<_, AppError>(writer.put_setting(
@@ -311,16 +321,16 @@ impl Node {
                 )?)
             })
         })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(())
     }
 
     /// The state once a running node has applied the switch, or after a few seconds.
-    pub fn settled_mastodon_api(&self) -> Result<ServerView, HomeError> {
+    pub fn settled_mastodon_api(self) -> Result<ServerView, HomeError> {
         for _ in 0..50 {
             let view = self.mastodon_api()?;
             if view.settings.enabled != (view.listener == Listener::default())
-                || self.daemon().health().is_empty()
+                || self.0.daemon().health().is_empty()
             {
                 break;
             }
@@ -330,8 +340,9 @@ impl Node {
     }
 
     /// Records the daemon's listener, if it has changed.
-    pub fn report_listener(&self, listener: &Listener) -> Result<(), HomeError> {
+    pub fn report_listener(self, listener: &Listener) -> Result<(), HomeError> {
         if self
+            .0
             .home()
             .store()
             .read()?
@@ -341,7 +352,7 @@ impl Node {
         {
             return Ok(());
         }
-        Ok(self.home().store().write(|writer| {
+        Ok(self.0.home().store().write(|writer| {
             if listener.url.is_none() {
                 writer.private().stop_numbering()?;
             }

@@ -19,33 +19,46 @@ use crate::{
 
 type Result<T> = std::result::Result<T, ArticleError>;
 
-/// Methods fail with an [`ArticleError`], and lose no draft then.
+#[derive(Clone, Copy, Debug)]
+pub struct Articles<'n>(&'n Node);
+
 impl Node {
+    /// Articles and their drafts.
+    #[must_use]
+    pub fn articles(&self) -> Articles<'_> {
+        Articles(self)
+    }
+}
+
+/// Methods fail with an [`ArticleError`], and lose no draft then.
+impl<'n> Articles<'n> {
     /// Saves a new draft, or changes to a draft or an article. If the draft has changed since the
     /// `seen` revision, both are kept, and the result has a new ID.
     pub fn save_draft(
-        &self,
+        self,
         id: Option<ItemId>,
         seen: Option<Millis>,
         content: Content,
     ) -> Result<ArticleDraft> {
-        self.home()
+        self.0
+            .home()
             .store()
-            .write(|writer| drafts::save(writer, self.account(), self.now(), id, seen, content))
+            .write(|writer| drafts::save(writer, self.0.account(), self.0.now(), id, seen, content))
     }
 
     /// Adds an image to a draft, and returns the name by which the text or the cover refers to it.
-    pub fn add_draft_image(&self, id: ItemId, image: impl std::io::Read) -> Result<String> {
+    pub fn add_draft_image(self, id: ItemId, image: impl std::io::Read) -> Result<String> {
         let (name, bytes) = drafts::prepare_image(crate::publishing::attach::whole(image)?)?;
-        self.home()
+        self.0
+            .home()
             .store()
             .write(|writer| drafts::add_image(writer.private(), id, &name, &bytes))?;
         Ok(name)
     }
 
     /// Deletes a draft. A published version stays.
-    pub fn delete_draft(&self, id: ItemId) -> Result<()> {
-        self.home().store().write(|writer| {
+    pub fn delete_draft(self, id: ItemId) -> Result<()> {
+        self.0.home().store().write(|writer| {
             drafts::delete(writer, id)?
                 .then_some(())
                 .ok_or(ArticleError::NotFound)
@@ -53,49 +66,51 @@ impl Node {
     }
 
     /// Checks a draft and schedules it, or cancels its schedule.
-    pub fn schedule_draft(&self, id: ItemId, at: Option<Millis>) -> Result<ArticleDraft> {
+    pub fn schedule_draft(self, id: ItemId, at: Option<Millis>) -> Result<ArticleDraft> {
         if let Some(at) = at {
-            if !(self.now() + 1..MAX_MILLIS).contains(&at) {
+            if !(self.0.now() + 1..MAX_MILLIS).contains(&at) {
                 return Err(ArticleError::Past);
             }
-            if self.snapshot()?.draft(id)?.post.is_none() {
+            if self.0.snapshot()?.draft(id)?.post.is_none() {
                 self.prepare_draft(id, at)?;
             }
         }
-        self.home()
+        self.0
+            .home()
             .store()
-            .write(|writer| drafts::set_schedule(writer, id, at, self.now()))
+            .write(|writer| drafts::set_schedule(writer, id, at, self.0.now()))
     }
 
     /// Publishes a draft, and deletes it in the same transaction.
-    pub fn publish_draft(&self, id: ItemId) -> Result<Posted> {
+    pub fn publish_draft(self, id: ItemId) -> Result<Posted> {
         self.publish_draft_at(id, None)
     }
 
     /// Whether a draft is a scheduled post that will be encrypted.
-    pub fn is_draft_for_friends(&self, id: ItemId) -> Result<bool> {
-        let draft = drafts::get(self.home().store().read()?.private()?, id)?;
+    pub fn is_draft_for_friends(self, id: ItemId) -> Result<bool> {
+        let draft = drafts::get(self.0.home().store().read()?.private()?, id)?;
         let post = draft.and_then(|draft| draft.post);
         Ok(post.is_some_and(|post| post.is_for_friends()))
     }
 
     /// Like [`Composer::catch_up`](super::Composer::catch_up), before a draft is published.
-    pub fn catch_up_for_draft(&self, id: ItemId) -> Result<Option<&'static str>> {
-        let has_failed = self.is_draft_for_friends(id)? && !self.own_feed().catch_up_blocking()?;
+    pub fn catch_up_for_draft(self, id: ItemId) -> Result<Option<&'static str>> {
+        let has_failed =
+            self.is_draft_for_friends(id)? && !self.0.own_feed().catch_up_blocking()?;
         Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
     }
 
-    fn prepare_draft(&self, id: ItemId, date: Millis) -> Result<(ArticleDraft, Prepared<'_>)> {
-        let store = self.home().store();
+    fn prepare_draft(self, id: ItemId, date: Millis) -> Result<(ArticleDraft, Prepared<'n>)> {
+        let store = self.0.home().store();
         let draft = drafts::get(store.read()?.private()?, id)?.ok_or(ArticleError::NotFound)?;
-        let prepared = publish::prepare(self.home(), self.account(), &draft, date, |name| {
+        let prepared = publish::prepare(self.0.home(), self.0.account(), &draft, date, |name| {
             Ok(store.read()?.private()?.draft_image(id, name)?)
         });
         if matches!(prepared, Err(ArticleError::Conflict)) {
             // The user is told once, and can then replace that version.
             let base = store
                 .read()?
-                .item(self.account(), id)?
+                .item(self.0.account(), id)?
                 .map(|item| item.written());
             store.write(|writer| {
                 drafts::reschedule(writer, id, None, Some(ArticleError::Conflict.to_string()))?;
@@ -106,25 +121,25 @@ impl Node {
     }
 
     /// A scheduled article is dated as it was `due`, so that every device makes the same item.
-    pub(crate) fn publish_draft_at(&self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
-        let stored = drafts::get(self.home().store().read()?.private()?, id)?;
+    pub(crate) fn publish_draft_at(self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
+        let stored = drafts::get(self.0.home().store().read()?.private()?, id)?;
         if let Some(draft) = stored
             && let Some(post) = draft.post.clone()
         {
             return match due.is_none() || draft.scheduled {
-                true => self.publish_planned(draft, post, due.is_some()),
+                true => self.0.publish_planned(draft, post, due.is_some()),
                 false => Err(ArticleError::Conflict),
             };
         }
-        let (draft, prepared) = self.prepare_draft(id, due.unwrap_or_else(|| self.now()))?;
+        let (draft, prepared) = self.prepare_draft(id, due.unwrap_or_else(|| self.0.now()))?;
         let now = if due.is_some() {
-            self.safe_time()
+            self.0.safe_time()
         } else {
-            self.now()
+            self.0.now()
         };
         let posted = self
             .with_mentions(prepared)
-            .commit(self.home(), now, |writer| {
+            .commit(self.0.home(), now, |writer| {
                 let is_cancelled =
                     due.is_some() && drafts::schedule(writer.private())?.get(&id) != due.as_ref();
                 if is_cancelled || drafts::get(writer.private(), id)? != Some(draft) {
@@ -132,20 +147,21 @@ impl Node {
                 }
                 drafts::delete(writer, id).map(drop)
             })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(posted)
     }
 
-    fn with_mentions<'p>(&self, mut prepared: Prepared<'p>) -> Prepared<'p> {
-        self.add_mentions(&prepared.item.text, &mut prepared.item.labels.mentions);
+    fn with_mentions<'p>(self, mut prepared: Prepared<'p>) -> Prepared<'p> {
+        self.0
+            .add_mentions(&prepared.item.text, &mut prepared.item.labels.mentions);
         prepared
     }
 
     /// Publishes or updates the article of a file, or saves or schedules it as the file says.
-    pub fn publish_file(&self, file: &ArticleFile, destination: Destination) -> Result<Outcome> {
-        let home = self.home();
-        let own = self.account();
-        let now = self.now();
+    pub fn publish_file(self, file: &ArticleFile, destination: Destination) -> Result<Outcome> {
+        let home = self.0.home();
+        let own = self.0.account();
+        let now = self.0.now();
         let id = sources::resolve(&home.store().read()?, own, file, destination)?;
         let base = home
             .store()
@@ -187,11 +203,11 @@ impl Node {
         }
         let posted = self
             .with_mentions(prepared)
-            .commit(home, self.now(), |writer| {
+            .commit(home, self.0.now(), |writer| {
                 drafts::delete(writer, id)?;
                 sources::remember(writer, id, file, None, digest)
             })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(Outcome {
             posted: Some(posted),
             draft: None,
@@ -200,18 +216,18 @@ impl Node {
     }
 
     fn save_file(
-        &self,
+        self,
         id: ItemId,
         file: &ArticleFile,
         at: Option<Millis>,
         digest: Option<String>,
     ) -> Result<ArticleDraft> {
-        self.home().store().write(|writer| {
+        self.0.home().store().write(|writer| {
             drafts::delete(writer, id)?;
             let ArticleDraft { id, revision, .. } = drafts::save(
                 writer,
-                self.account(),
-                self.now(),
+                self.0.account(),
+                self.0.now(),
                 Some(id),
                 None,
                 file.content.clone(),
@@ -220,7 +236,7 @@ impl Node {
                 drafts::add_image(writer.private(), id, name, bytes)?;
             }
             sources::remember(writer, id, file, Some(revision), digest)?;
-            drafts::set_schedule(writer, id, at, self.now())
+            drafts::set_schedule(writer, id, at, self.0.now())
         })
     }
 }

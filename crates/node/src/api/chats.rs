@@ -14,17 +14,28 @@ use crate::{
     reading::read::ReadError,
 };
 
-/// Methods fail with a [`ChatError`], and change nothing then.
+#[derive(Clone, Copy, Debug)]
+pub struct Chats<'n>(&'n Node);
+
 impl Node {
+    /// Group chats. Their messages are those of [`Messages`].
+    #[must_use]
+    pub fn chats(&self) -> Chats<'_> {
+        Chats(self)
+    }
+}
+
+/// Methods fail with a [`ChatError`], and change nothing then.
+impl Chats<'_> {
     /// Creates a group that the user owns, and invites its members.
-    pub fn create_chat(&self, name: &str, members: &[Account]) -> Result<ChatView, ChatError> {
-        contacts::refresh(self.home(), self.account(), self.now())?;
-        let id = self.change_messages(|writer| {
+    pub fn create(self, name: &str, members: &[Account]) -> Result<ChatView, ChatError> {
+        contacts::refresh(self.0.home(), self.0.account(), self.0.now())?;
+        let id = self.0.messages().write(|writer| {
             manage::edit(
-                self.home(),
+                self.0.home(),
                 writer,
                 Group::default(),
-                self.now(),
+                self.0.now(),
                 |editor| editor.create(name, members),
             )
         })?;
@@ -32,11 +43,7 @@ impl Node {
     }
 
     /// Applies changes to a group, all or none of them.
-    pub fn change_chat(
-        &self,
-        id: Peer,
-        mut changes: Vec<ChatChange>,
-    ) -> Result<ChatView, ChatError> {
+    pub fn change(self, id: Peer, mut changes: Vec<ChatChange>) -> Result<ChatView, ChatError> {
         for change in &mut changes {
             if let ChatChange::Picture(image) = change
                 && !image.is_empty()
@@ -44,9 +51,9 @@ impl Node {
                 *image = manage::shrink(std::mem::take(image))?;
             }
         }
-        self.change_messages(|writer| {
+        self.0.messages().write(|writer| {
             let group = Group::load(writer.private(), id)?.ok_or(ChatError::Unknown)?;
-            manage::edit(self.home(), writer, group, self.now(), |editor| {
+            manage::edit(self.0.home(), writer, group, self.0.now(), |editor| {
                 changes.into_iter().try_for_each(|one| editor.change(one))
             })
         })?;
@@ -55,8 +62,8 @@ impl Node {
 
     /// Follows the members of a group whom the user does not follow yet, and returns them. The follows are quiet,
     /// because a public list would reveal the group.
-    pub fn follow_members(&self, chat: &ChatView) -> Result<Vec<Account>, FollowsError> {
-        let snapshot = self.snapshot().map_err(LookupError::from)?;
+    pub fn follow_members(self, chat: &ChatView) -> Result<Vec<Account>, FollowsError> {
+        let snapshot = self.0.snapshot().map_err(LookupError::from)?;
         let new = snapshot
             .unfollowed_members(chat)
             .map_err(LookupError::from)?;
@@ -66,15 +73,15 @@ impl Node {
             ..FollowOptions::default()
         };
         for account in &new {
-            self.follow(&FollowTarget::Account(*account), &options)?;
+            self.0.follow(&FollowTarget::Account(*account), &options)?;
         }
         Ok(new)
     }
 
     /// The members of groups whose feeds are not followed yet. In a large group, only the inviter looks
     /// a member up, and passes the record on.
-    pub(super) fn new_chat_members(&self) -> Result<Vec<Account>, ourspace_store::StoreError> {
-        let reader = self.home().store().read()?;
+    pub(super) fn new_chat_members(self) -> Result<Vec<Account>, ourspace_store::StoreError> {
+        let reader = self.0.home().store().read()?;
         let mut new = Vec::new();
         let follows = reader.follow_modes()?;
         for account in reader.private()?.chat_members()? {
@@ -86,7 +93,7 @@ impl Node {
             );
         }
         if !new.is_empty() {
-            let own = self.account();
+            let own = self.0.account();
             // Nobody passes on the records of those who join by a link, except a mirror to its users.
             let has_mirror = client::hosts(&reader)?.iter().any(Host::is_active);
             for group in Group::all(reader.private()?)?
@@ -105,10 +112,10 @@ impl Node {
         Ok(new)
     }
 
-    fn chat_changed(&self, id: Peer) -> Result<ChatView, ChatError> {
-        self.daemon().wake(Wake::Changed);
-        self.refresh_clients();
-        self.snapshot()?.chat(id)
+    fn chat_changed(self, id: Peer) -> Result<ChatView, ChatError> {
+        self.0.daemon().wake(Wake::Changed);
+        self.0.refresh_clients();
+        self.0.snapshot()?.chat(id)
     }
 }
 

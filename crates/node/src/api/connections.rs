@@ -22,14 +22,25 @@ use crate::{
     sync::services::Offline,
 };
 
-/// The outgoing items that [`Node::connections`] lists.
+/// The outgoing items that [`OtherNetworks::all`](crate::api::OtherNetworks::all) lists.
 const OUTBOX_SHOWN: u32 = 30;
 
+#[derive(Clone, Copy, Debug)]
+pub struct OtherNetworks<'n>(&'n Node);
+
 impl Node {
-    pub(super) fn anonymous_client(&self, network: Network) -> Result<Client<'_>, ForeignError> {
+    /// Accounts on Bluesky, Mastodon and Nostr.
+    #[must_use]
+    pub fn connections(&self) -> OtherNetworks<'_> {
+        OtherNetworks(self)
+    }
+}
+
+impl<'n> OtherNetworks<'n> {
+    pub(super) fn anonymous_client(self, network: Network) -> Result<Client<'n>, ForeignError> {
         Ok(Client {
-            online: self.online()?,
-            social: self.daemon().social().ok_or(Offline)?,
+            online: self.0.online()?,
+            social: self.0.daemon().social().ok_or(Offline)?,
             network,
             session: Session::default(),
             trusted: Vec::new(),
@@ -37,9 +48,9 @@ impl Node {
         })
     }
 
-    pub(crate) fn signed_in_client(&self, network: Network) -> Result<Client<'_>, ForeignError> {
-        let connection = Connection::required(self.home().store().read()?.private()?, network)?;
-        if !connection.is_usable(self.home().is_tor_only()?) {
+    pub(crate) fn signed_in_client(self, network: Network) -> Result<Client<'n>, ForeignError> {
+        let connection = Connection::required(self.0.home().store().read()?.private()?, network)?;
+        if !connection.is_usable(self.0.home().is_tor_only()?) {
             return Err(ForeignError::Remote(network, SocialError::SignedOut));
         }
         Ok(Client {
@@ -48,7 +59,7 @@ impl Node {
         })
     }
 
-    pub(super) fn best_client(&self, network: Network) -> Result<Client<'_>, ForeignError> {
+    pub(super) fn best_client(self, network: Network) -> Result<Client<'n>, ForeignError> {
         if ourspace_platform::IN_BROWSER {
             return Err(Offline.into());
         }
@@ -62,12 +73,12 @@ impl Node {
     /// # Errors
     /// [`ForeignError`].
     pub fn connect(
-        &self,
+        self,
         network: Network,
         request: &ConnectRequest,
     ) -> Result<Option<String>, ForeignError> {
         let has_code = network == Network::Mastodon && !request.secret.is_empty();
-        if self.home().is_tor_only()? && !request.over_tor && !has_code {
+        if self.0.home().is_tor_only()? && !request.over_tor && !has_code {
             return Err(ForeignError::TorOnly);
         }
         let mut client = self.anonymous_client(network)?;
@@ -81,7 +92,7 @@ impl Node {
             entropy: random()?,
         };
         if has_code {
-            let pending = self.foreign.authorization().clone().filter(|pending| {
+            let pending = self.0.foreign.authorization().clone().filter(|pending| {
                 request
                     .state
                     .as_ref()
@@ -92,8 +103,13 @@ impl Node {
                 .session;
         } else if network == Network::Nostr && request.secret.is_empty() {
             // A Tor-only account's name is not given away.
-            if !self.home().is_tor_only()? {
-                login.name = self.snapshot()?.profile(self.account())?.display_name.value;
+            if !self.0.home().is_tor_only()? {
+                login.name = self
+                    .0
+                    .snapshot()?
+                    .profile(self.0.account())?
+                    .display_name
+                    .value;
             }
             client.session = self
                 .nostr_connections()?
@@ -104,23 +120,23 @@ impl Node {
         }
         match client.sign_in(&login)? {
             SignIn::Authorize(url) => {
-                *self.foreign.authorization() = Some(Authorization {
+                *self.0.foreign.authorization() = Some(Authorization {
                     session: client.session,
                     state,
                 });
                 Ok(Some(url))
             }
             SignIn::Done(user) => {
-                self.foreign.authorization().take_if(|_| has_code);
+                self.0.foreign.authorization().take_if(|_| has_code);
                 self.save_connection(client, &user).map(|()| None)
             }
         }
     }
 
-    fn save_connection(&self, client: Client<'_>, user: &Person) -> Result<(), ForeignError> {
+    fn save_connection(self, client: Client<'_>, user: &Person) -> Result<(), ForeignError> {
         let network = client.network;
-        let over_tor = self.home().is_tor_only()?;
-        self.home().write(|writer| {
+        let over_tor = self.0.home().is_tor_only()?;
+        self.0.home().write(|writer| {
             let account = people::store(writer, &Sanitizer::new(), network, user)?;
             let stored = account
                 .map(|account| writer.private().foreign_person(account))
@@ -144,7 +160,7 @@ impl Node {
             Ok(Connection {
                 network,
                 session,
-                since: self.now(),
+                since: self.0.now(),
                 active: true,
                 over_tor,
                 signed_out: false,
@@ -160,9 +176,9 @@ impl Node {
     ///
     /// # Errors
     /// [`ForeignError`].
-    pub fn disconnect(&self, network: Network) -> Result<(), ForeignError> {
+    pub fn disconnect(self, network: Network) -> Result<(), ForeignError> {
         let client = self.signed_in_client(network);
-        self.home().write(|writer| {
+        self.0.home().write(|writer| {
             let mut connection = Connection::required(writer.private(), network)?;
             if network != Network::Nostr {
                 connection.session = Session {
@@ -186,7 +202,7 @@ impl Node {
             .save(writer.private())?;
             cache::clear(writer, network)
         })?;
-        files::trim(&files::folder(self.home()), 0);
+        files::trim(&files::folder(self.0.home()), 0);
         self.foreign_changed();
         if let Err(error) = client.and_then(|mut client| client.change(Change::SignOut)) {
             tracing::debug!(%error, "could not revoke the login");
@@ -198,11 +214,11 @@ impl Node {
     ///
     /// # Errors
     /// [`ForeignError`].
-    pub fn link_connection(&self, network: Network, on: bool) -> Result<(), ForeignError> {
+    pub fn link(self, network: Network, on: bool) -> Result<(), ForeignError> {
         let mut client = self.signed_in_client(network)?;
-        client.change(Change::Bio(&people::bio_line(self.account()), on))?;
+        client.change(Change::Bio(&people::bio_line(self.0.account()), on))?;
         let url = client.session.user.url;
-        self.writable(|node| {
+        self.0.writable(|node| {
             let mut links = node.snapshot()?.profile(node.account())?.links.value;
             links.retain(|link| link.url != url);
             links.extend(on.then(|| Link {
@@ -225,8 +241,9 @@ impl Node {
     ///
     /// # Errors
     /// [`ForeignError`].
-    pub fn retry_outbox(&self) -> Result<(), ForeignError> {
-        self.home()
+    pub fn retry_outbox(self) -> Result<(), ForeignError> {
+        self.0
+            .home()
             .write(|writer| Ok(writer.private().retry_copies()?))
             .inspect(|()| self.foreign_changed())
     }
@@ -235,11 +252,11 @@ impl Node {
     ///
     /// # Errors
     /// [`ReadError`].
-    pub fn connections(&self) -> Result<Connections, ReadError> {
-        let snapshot = self.snapshot()?;
+    pub fn all(self) -> Result<Connections, ReadError> {
+        let snapshot = self.0.snapshot()?;
         let private = snapshot.reader.private()?;
         let (cached_posts, text_bytes) = private.foreign_cache_size()?;
-        let media_bytes: u64 = files::list(&files::folder(self.home()))
+        let media_bytes: u64 = files::list(&files::folder(self.0.home()))
             .iter()
             .map(|(_, size, _)| size)
             .sum();
@@ -257,7 +274,7 @@ impl Node {
     ///
     /// # Errors
     /// [`ReadError`].
-    pub fn nostr_keys(&self) -> Result<Vec<NostrKey>, ReadError> {
+    pub fn nostr_keys(self) -> Result<Vec<NostrKey>, ReadError> {
         let key = |one: Connection| NostrKey {
             npub: one.session.user.handle,
             nsec: one.session.token.into(),
@@ -265,16 +282,16 @@ impl Node {
         Ok(self.nostr_connections()?.into_iter().map(key).collect())
     }
 
-    fn nostr_connections(&self) -> Result<Vec<Connection>, ReadError> {
-        let mut all: Vec<Connection> = self.home().store().read()?.private()?.connections()?;
+    fn nostr_connections(self) -> Result<Vec<Connection>, ReadError> {
+        let mut all: Vec<Connection> = self.0.home().store().read()?.private()?.connections()?;
         all.retain(|one| one.network == Network::Nostr);
         all.sort_by_key(|one| std::cmp::Reverse((one.active, one.since)));
         Ok(all)
     }
 
-    pub(crate) fn foreign_changed(&self) {
-        self.daemon().wake(Wake::Changed);
-        self.refresh_clients();
+    pub(crate) fn foreign_changed(self) {
+        self.0.daemon().wake(Wake::Changed);
+        self.0.refresh_clients();
     }
 }
 

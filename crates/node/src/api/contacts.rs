@@ -13,14 +13,25 @@ use crate::{
     reading::read::ReadError,
 };
 
+#[derive(Clone, Copy, Debug)]
+pub struct AddressBook<'n>(&'n Node);
+
 impl Node {
+    /// The address book, and finding people by it.
+    #[must_use]
+    pub fn address_book(&self) -> AddressBook<'_> {
+        AddressBook(self)
+    }
+}
+
+impl AddressBook<'_> {
     /// Parses an email address or phone number. Without a `region`, that of the user's own number
     /// applies.
     ///
     /// # Errors
     /// [`ContactError::Identifier`].
     pub fn identifier(
-        &self,
+        self,
         text: &str,
         region: Option<Region>,
     ) -> Result<Identifier, ContactError> {
@@ -31,17 +42,17 @@ impl Node {
     ///
     /// # Errors
     /// [`ContactError`].
-    pub fn be_findable(&self, identifier: &Identifier, anyone: bool) -> Result<(), ContactError> {
-        Identity::load(self.home())?;
-        self.change_contacts(|writer, now| book::add_own(writer, now, identifier, anyone))
+    pub fn be_findable(self, identifier: &Identifier, anyone: bool) -> Result<(), ContactError> {
+        Identity::load(self.0.home())?;
+        self.change(|writer, now| book::add_own(writer, now, identifier, anyone))
     }
 
     /// Stops being findable by an identifier. The daemon overwrites its published entries.
     ///
     /// # Errors
     /// [`ContactError::NotOwn`].
-    pub fn withdraw_identifier(&self, identifier: &Identifier) -> Result<(), ContactError> {
-        self.change_contacts(|writer, now| book::withdraw(writer, now, identifier))?;
+    pub fn withdraw(self, identifier: &Identifier) -> Result<(), ContactError> {
+        self.change(|writer, now| book::withdraw(writer, now, identifier))?;
         self.erase()
     }
 
@@ -49,17 +60,13 @@ impl Node {
     ///
     /// # Errors
     /// [`ContactError::File`].
-    pub fn import_contacts(
-        &self,
-        file: &[u8],
-        region: Option<Region>,
-    ) -> Result<ImportReport, ContactError> {
+    pub fn import(self, file: &[u8], region: Option<Region>) -> Result<ImportReport, ContactError> {
         if ourspace_import::follow_list::is_meant(file) {
             return Err(ContactError::Other("this is Mastodon's list of follows, not an address book; follow them with `ourspace import FILE`, or under Import and export".to_owned()));
         }
         let region = self.region(region)?;
         let file = AddressBookFile::parse(file, region)?;
-        self.change_contacts(|writer, now| book::import(writer, now, file, region))
+        self.change(|writer, now| book::import(writer, now, file, region))
     }
 
     /// Deletes one identifier of the address book, or all of it, with the matches. The daemon
@@ -67,16 +74,17 @@ impl Node {
     ///
     /// # Errors
     /// [`ContactError::NotInBook`].
-    pub fn delete_contacts(&self, identifier: Option<&Identifier>) -> Result<(), ContactError> {
-        self.change_contacts(|writer, now| book::remove(writer, now, identifier))?;
+    pub fn delete(self, identifier: Option<&Identifier>) -> Result<(), ContactError> {
+        self.change(|writer, now| book::remove(writer, now, identifier))?;
         self.erase()
     }
 
     /// Empties the database's log, which still has what was deleted.
-    fn erase(&self) -> Result<(), ContactError> {
-        self.daemon().release_snapshots();
-        let emptied =
-            self.writable(|node| Ok::<_, ContactError>(node.home().store().empty_log()?))?;
+    fn erase(self) -> Result<(), ContactError> {
+        self.0.daemon().release_snapshots();
+        let emptied = self
+            .0
+            .writable(|node| Ok::<_, ContactError>(node.home().store().empty_log()?))?;
         emptied.then_some(()).ok_or(ContactError::NotErased)
     }
 
@@ -84,48 +92,48 @@ impl Node {
     ///
     /// # Errors
     /// [`ContactError`].
-    pub fn find_contacts(&self) -> Result<(), ContactError> {
-        self.change_contacts(book::search)
+    pub fn find_all(self) -> Result<(), ContactError> {
+        self.change(book::search)
     }
 
     /// Searches for one identifier, which takes a few seconds. Nothing is stored or published.
     ///
     /// # Errors
     /// [`ContactError::NotRunning`], [`ContactError::Offline`].
-    pub fn find_contact(&self, identifier: &Identifier) -> Result<Vec<ContactMatch>, ContactError> {
-        let found = self.daemon().search_contact(identifier)?.into_iter();
+    pub fn find(self, identifier: &Identifier) -> Result<Vec<ContactMatch>, ContactError> {
+        let found = self.0.daemon().search_contact(identifier)?.into_iter();
         let found: Vec<_> = found
             .map(|sighting| (identifier.clone(), sighting))
             .collect();
-        Ok(view::group(&self.home().store().read()?, &found)?)
+        Ok(view::group(&self.0.home().store().read()?, &found)?)
     }
 
     /// The user's identifiers, the size of the address book, and the progress of the search.
     ///
     /// # Errors
     /// [`ReadError`].
-    pub fn contact_status(&self) -> Result<ContactStatus, ReadError> {
-        let state = self.daemon().contact_search_state();
-        view::status(&self.home().store().read()?, state)
+    pub fn status(self) -> Result<ContactStatus, ReadError> {
+        let state = self.0.daemon().contact_search_state();
+        view::status(&self.0.home().store().read()?, state)
     }
 
-    fn region(&self, given: Option<Region>) -> Result<Option<Region>, ContactError> {
+    fn region(self, given: Option<Region>) -> Result<Option<Region>, ContactError> {
         match given {
             Some(region) => Ok(Some(region)),
-            None => Ok(book::own_region(&self.home().store().read()?.private()?)?),
+            None => Ok(book::own_region(&self.0.home().store().read()?.private()?)?),
         }
     }
 
-    fn change_contacts<T>(
-        &self,
+    fn change<T>(
+        self,
         change: impl FnOnce(&Writer<'_>, Millis) -> Result<T, ContactError>,
     ) -> Result<T, ContactError> {
-        let done = self.writable(|node| {
+        let done = self.0.writable(|node| {
             node.home()
                 .store()
                 .write(|writer| change(writer, node.now()))
         })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(done)
     }
 }

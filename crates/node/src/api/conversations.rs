@@ -61,12 +61,23 @@ fn find(private: Private<'_>, peer: Peer, id: MessageId) -> Result<StoredMessage
         .ok_or(MessageError::NotFound)
 }
 
-/// Methods fail with a [`ChatError`], and change nothing then.
+#[derive(Clone, Copy, Debug)]
+pub struct Messages<'n>(&'n Node);
+
 impl Node {
+    /// Conversations with people and groups.
+    #[must_use]
+    pub fn messages(&self) -> Messages<'_> {
+        Messages(self)
+    }
+}
+
+/// Methods fail with a [`ChatError`], and change nothing then.
+impl Messages<'_> {
     /// Stores a message, which the daemon delivers. This adds or accepts the contact if necessary. It may answer another
     /// message, or be the caption of the album that was just sent.
     pub fn send_text(
-        &self,
+        self,
         to: Addressee,
         text: &str,
         reply_to: Option<MessageId>,
@@ -87,7 +98,7 @@ impl Node {
 
     /// Like [`send_text`](Self::send_text), with a file. A photo or a video loses its metadata by default.
     pub fn send_file(
-        &self,
+        self,
         to: Addressee,
         name: &str,
         input: impl Read + Seek,
@@ -116,17 +127,17 @@ impl Node {
     }
 
     /// Sends a copy of a message, without its author. A file loses its metadata, and gets a new key.
-    pub fn forward_message(
-        &self,
+    pub fn forward(
+        self,
         from: Peer,
         id: MessageId,
         to: Addressee,
     ) -> Result<MessageView, ChatError> {
-        let reader = self.home().store().read()?;
+        let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let message = find(private, from, id)?;
         if private
-            .expired_messages(self.now())?
+            .expired_messages(self.0.now())?
             .contains(&message.number)
         {
             return Err(MessageError::NotFound.into());
@@ -158,7 +169,7 @@ impl Node {
                 None,
             );
         }
-        let mut copy = tempfile::tempfile_in(self.home().path())?;
+        let mut copy = tempfile::tempfile_in(self.0.home().path())?;
         std::io::copy(
             &mut file.ok_or(MessageError::NotDownloaded)?.reader(0),
             &mut copy,
@@ -167,7 +178,7 @@ impl Node {
     }
 
     fn queue_file(
-        &self,
+        self,
         to: Addressee,
         name: &str,
         input: impl Read + Seek,
@@ -175,9 +186,9 @@ impl Node {
         details: Details,
     ) -> Result<MessageView, ChatError> {
         let staged = if details.voice {
-            files::stage_voice(self.home(), input)?
+            files::stage_voice(self.0.home(), input)?
         } else {
-            files::stage(self.home(), input, original)?
+            files::stage(self.0.home(), input, original)?
         };
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         let name = staged
@@ -195,7 +206,7 @@ impl Node {
     }
 
     fn queue(
-        &self,
+        self,
         to: Addressee,
         text: String,
         body: MessageBody,
@@ -233,15 +244,15 @@ impl Node {
                 for account in members
                     .into_iter()
                     .chain(to.peer.account())
-                    .filter(|one| *one != self.account())
+                    .filter(|one| *one != self.0.account())
                 {
-                    private.put_pending_file(message.number, account, self.now())?;
+                    private.put_pending_file(message.number, account, self.0.now())?;
                 }
             }
             Ok(MessageView::new(
                 private,
-                self.account(),
-                self.now(),
+                self.0.account(),
+                self.0.now(),
                 message,
                 &ChatStatus::default(),
             )?)
@@ -250,20 +261,20 @@ impl Node {
 
     /// Runs a job, after adding or accepting the contact unless it is a group.
     fn in_conversation<T>(
-        &self,
+        self,
         to: Addressee,
         job: impl FnOnce(&Writer<'_>) -> Result<T, ChatError>,
     ) -> Result<T, ChatError> {
-        let peer = self.home().store().read()?.private()?.resolve(to.peer)?;
+        let peer = self.0.home().store().read()?.private()?.resolve(to.peer)?;
         if let Peer::Group(_) = peer {
-            self.change_messages(|writer| of_messages(writer, || job(writer)))
+            self.write(|writer| of_messages(writer, || job(writer)))
         } else {
             self.with_contact(to, job)
         }
     }
 
     fn store_own(
-        &self,
+        self,
         writer: &Writer<'_>,
         peer: Peer,
         text: String,
@@ -271,9 +282,9 @@ impl Node {
         details: Details,
     ) -> Result<MessageId, ChatError> {
         let private = writer.private();
-        let now = self.now();
+        let now = self.0.now();
         if let Some(group) = Group::load(private, peer)? {
-            return manage::edit(self.home(), writer, group, now, |editor| {
+            return manage::edit(self.0.home(), writer, group, now, |editor| {
                 editor.send(text, body, details)
             });
         }
@@ -282,7 +293,7 @@ impl Node {
         }
         Ok(history::send(
             writer,
-            self.account(),
+            self.0.account(),
             peer,
             text,
             body,
@@ -291,7 +302,7 @@ impl Node {
         )?)
     }
 
-    fn send_event(&self, writer: &Writer<'_>, peer: Peer, event: Event) -> Result<(), ChatError> {
+    fn send_event(self, writer: &Writer<'_>, peer: Peer, event: Event) -> Result<(), ChatError> {
         // An edit disappears too, even where its target never arrives.
         let timer = match &event {
             Event::Edit { target, .. } => {
@@ -318,8 +329,8 @@ impl Node {
     }
 
     /// Changes a message for everyone, and returns it unless it is deleted.
-    pub fn change_message(
-        &self,
+    pub fn change(
+        self,
         peer: Peer,
         target: MessageId,
         change: MessageChange,
@@ -352,8 +363,8 @@ impl Node {
                 .map(|one| {
                     MessageView::new(
                         private,
-                        self.account(),
-                        self.now(),
+                        self.0.account(),
+                        self.0.now(),
                         one,
                         &ChatStatus::default(),
                     )
@@ -364,7 +375,7 @@ impl Node {
 
     /// Changes the settings of a conversation. In a group, only an admin can change the timer.
     pub fn change_conversation(
-        &self,
+        self,
         peer: Peer,
         change: &ConversationChange,
     ) -> Result<(), ChatError> {
@@ -378,7 +389,7 @@ impl Node {
             })
             .transpose()?;
         let job = |writer: &Writer<'_>| {
-            let now = self.now();
+            let now = self.0.now();
             match &change.draft {
                 Some(draft) if draft.len() > MAX_DRAFT => {
                     return Err(MessageError::TooLong(draft.len()).into());
@@ -396,7 +407,7 @@ impl Node {
             }
             match (seconds, Group::load(writer.private(), peer)?) {
                 (Some(seconds), Some(group)) => {
-                    manage::edit(self.home(), writer, group, now, |editor| {
+                    manage::edit(self.0.home(), writer, group, now, |editor| {
                         editor.set_timer(seconds)
                     })
                 }
@@ -406,8 +417,8 @@ impl Node {
         };
         match (seconds, change.muted.or(change.pinned).or(change.archived)) {
             (Some(_), _) => self.in_conversation(peer.into(), job),
-            (None, Some(_)) => self.change_messages(job),
-            (None, None) => self.home().store().write(job),
+            (None, Some(_)) => self.write(job),
+            (None, None) => self.0.home().store().write(job),
         }
     }
 }

@@ -158,7 +158,7 @@ impl Directory<'_> {
         self.0
             .call_as_user(&host.address(), &call, CALL_TIMEOUT)
             .await?;
-        self.0.change_host(&host.peer, |mut host| {
+        self.0.hosts().update(&host.peer, |mut host| {
             host.response.listed = is_listed;
             host
         })

@@ -45,8 +45,8 @@ impl Node {
         let home = self.home();
         if is_encrypted(home.path()) {
             encryption::unlock(home.path(), password, channel, self.now())?;
-        } else if self.has_password() {
-            self.unlock(password, channel)?;
+        } else if self.access().has_password() {
+            self.access().unlock(password, channel)?;
         } else if Strength::of(password) == Strength::TooWeak {
             return Err(AccessError::WeakPassword.into());
         }

@@ -39,12 +39,23 @@ fn posts(items: &[Target]) -> Result<Vec<PostId>, FeedError> {
     Ok(posts)
 }
 
-/// Methods fail with a [`FeedError`], and change nothing then.
+#[derive(Clone, Copy, Debug)]
+pub struct CustomFeeds<'n>(&'n Node);
+
 impl Node {
+    /// Custom timelines and lists.
+    #[must_use]
+    pub fn custom_feeds(&self) -> CustomFeeds<'_> {
+        CustomFeeds(self)
+    }
+}
+
+/// Methods fail with a [`FeedError`], and change nothing then.
+impl CustomFeeds<'_> {
     /// Creates or changes a feed.
-    pub fn put_feed(&self, name: &str, change: FeedChange) -> Result<Feed, FeedError> {
+    pub fn put(self, name: &str, change: FeedChange) -> Result<Feed, FeedError> {
         let name = feeds::name(name)?;
-        self.home().store().write(|writer| {
+        self.0.home().store().write(|writer| {
             let mut all = writer.setting(FEEDS)?.unwrap_or_else(Feed::built_in);
             let known = all.iter().position(|feed| feed.is_named(&name));
             let mut feed = known.map_or_else(
@@ -82,8 +93,8 @@ impl Node {
     }
 
     /// Renames a list, also in the feeds that have it as a source.
-    pub fn rename_list(&self, old: &str, new: &str) -> Result<(), FeedError> {
-        self.home().store().write(|writer| {
+    pub fn rename_list(self, old: &str, new: &str) -> Result<(), FeedError> {
+        self.0.home().store().write(|writer| {
             lists::change(writer, |all| {
                 let members = all.remove(old);
                 all.extend(members.map(|members| (new.to_owned(), members)));
@@ -103,8 +114,8 @@ impl Node {
     }
 
     /// Deletes a feed.
-    pub fn delete_feed(&self, name: &str) -> Result<(), FeedError> {
-        self.home().store().write(|writer| {
+    pub fn delete(self, name: &str) -> Result<(), FeedError> {
+        self.0.home().store().write(|writer| {
             let mut all = writer.setting(FEEDS)?.unwrap_or_else(Feed::built_in);
             let feed = all.remove(
                 all.iter()
@@ -117,8 +128,8 @@ impl Node {
     }
 
     /// Publishes a feed's name and rule in a post.
-    pub fn share_feed(&self, name: &str, text: &str) -> Result<Posted, FeedError> {
-        let snapshot = self.snapshot()?;
+    pub fn share(self, name: &str, text: &str) -> Result<Posted, FeedError> {
+        let snapshot = self.0.snapshot()?;
         let feed = Feed {
             pinned: false,
             ..snapshot.feed(name)?
@@ -144,7 +155,7 @@ impl Node {
         }
         drop(snapshot);
         let more = [(FIELD.to_owned(), canonical(&feed))].into();
-        Ok(self.post(
+        Ok(self.0.post(
             Draft {
                 title: Some(feed.name),
                 text: format!("{text}\n\n#CustomFeed"),
@@ -156,13 +167,13 @@ impl Node {
     }
 
     /// Adds and pins a copy of the feed that a post shares. It never replaces another feed.
-    pub fn add_shared_feed(&self, (account, id): PostId) -> Result<Feed, FeedError> {
-        let item = self.snapshot()?.item(account, id)?;
+    pub fn add_shared(self, (account, id): PostId) -> Result<Feed, FeedError> {
+        let item = self.0.snapshot()?.item(account, id)?;
         let shared = item
             .as_ref()
             .and_then(Feed::shared_in)
             .ok_or(FeedError::Refused("this post does not share a feed"))?;
-        let own = self.snapshot()?.feeds()?;
+        let own = self.0.snapshot()?.feeds()?;
         let stem = String::from_iter(shared.name.chars().take(MAX_NAME_CHARS - 3));
         let mut names = [shared.name]
             .into_iter()
@@ -171,7 +182,7 @@ impl Node {
             own.iter()
                 .all(|feed| !feed.is_named(name) || feed.rule == shared.rule)
         });
-        self.put_feed(
+        self.put(
             &name.unwrap_or_default(),
             FeedChange {
                 rule: shared.rule,

@@ -197,6 +197,7 @@ impl Node {
         let found = match self.online() {
             Ok(online) => block_on(check::resolve(online, name, Lookup::default())),
             Err(_) if IN_BROWSER => self
+                .names()
                 .account_of(&Who::Name(name.clone()))
                 .map(|account| (account, Vec::new())),
             Err(offline) => Err(offline.into()),
@@ -384,6 +385,7 @@ impl Node {
             FollowTarget::Invite(link) => return Ok(Followee::Account(link.account)),
             FollowTarget::WebFeed(url) => url.clone(),
             FollowTarget::Name(name, _) | FollowTarget::Handle(name) => match self
+                .names()
                 .account_of(&Who::Name(name.clone()))
             {
                 Ok(account) => return Ok(Followee::Account(account)),

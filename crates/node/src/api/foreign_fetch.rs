@@ -5,34 +5,37 @@ use std::{sync::Arc, thread, time::Duration};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 
 use super::Node;
+use super::connections::OtherNetworks;
 use crate::{
     foreign::{ForeignError, Network, RemoteFile, files, ingest::Purpose, outbox::Outgoing, poll},
     reading::read::ReadError,
 };
 
-impl Node {
+impl OtherNetworks<'_> {
     /// Fetches what is missing of a post's thread, here and on other networks. After `wait` it returns, and the fetch goes on.
-    pub fn fetch_replies(self: &Arc<Self>, account: Account, post: ItemId, wait: Duration) {
+    pub fn fetch_replies(self, account: Account, post: ItemId, wait: Duration) {
         self.fetch_native_replies(account, post, wait);
         self.fetch_foreign(account, Some(post), wait);
     }
 
     /// The same without other networks.
-    pub fn fetch_native_replies(&self, account: Account, post: ItemId, wait: Duration) {
+    pub fn fetch_native_replies(self, account: Account, post: ItemId, wait: Duration) {
         if Network::of(account).is_none()
             && let Ok((author, root)) = self
+                .0
                 .snapshot()
                 .and_then(|now| now.thread_root(account, post))
         {
-            self.daemon().sync_thread(author, root, wait);
+            self.0.daemon().sync_thread(author, root, wait);
         }
     }
 
     /// Fetches the thread of a post that is on another network, or without a post the profile of a
     /// person there. After `wait` it returns, and the fetch goes on.
-    pub fn fetch_foreign(self: &Arc<Self>, account: Account, post: Option<ItemId>, wait: Duration) {
+    pub fn fetch_foreign(self, account: Account, post: Option<ItemId>, wait: Duration) {
         let has_copies = |id| {
-            self.home()
+            self.0
+                .home()
                 .store()
                 .read()
                 .and_then(|reader| reader.private()?.has_copies((account, id)))
@@ -45,14 +48,14 @@ impl Node {
             &format!("{account} {post:?}"),
             wait,
             move |node| match post {
-                Some(id) => node.fetch_thread((account, id)),
-                None => node.fetch_profile(account),
+                Some(id) => node.connections().fetch_thread((account, id)),
+                None => node.connections().fetch_profile(account),
             },
         );
     }
 
-    fn fetch_thread(&self, key: (Account, ItemId)) -> Result<(), ForeignError> {
-        let reader = self.home().store().read()?;
+    fn fetch_thread(self, key: (Account, ItemId)) -> Result<(), ForeignError> {
+        let reader = self.0.home().store().read()?;
         let cached = reader.private()?.foreign_post(key)?;
         let copies: Vec<Outgoing> = reader.private()?.copies_of(key)?;
         drop(reader);
@@ -62,10 +65,11 @@ impl Node {
         let mut result = Ok(());
         for (author, post) in copies.chain(cached.and_then(|post| Some((key.0, post.reference?)))) {
             match self
+                .0
                 .client_for(author)
                 .and_then(|(mut client, _)| poll::thread(&mut client, key, &post))
             {
-                Ok(true) => self.refresh_clients(),
+                Ok(true) => self.0.refresh_clients(),
                 Ok(false) => {}
                 Err(error) => result = Err(error),
             }
@@ -73,10 +77,10 @@ impl Node {
         result
     }
 
-    fn fetch_profile(&self, account: Account) -> Result<(), ForeignError> {
-        let (mut client, person) = self.client_for(account)?;
+    fn fetch_profile(self, account: Account) -> Result<(), ForeignError> {
+        let (mut client, person) = self.0.client_for(account)?;
         if poll::author(&mut client, &person, Purpose::View)? {
-            self.refresh_clients();
+            self.0.refresh_clients();
         }
         // Bluesky's posts come without the bio.
         if client.network == Network::Bluesky {
@@ -90,12 +94,13 @@ impl Node {
     /// # Errors
     /// [`ReadError`].
     pub fn remote_file(
-        self: &Arc<Self>,
+        self,
         account: Account,
         path: &str,
         wait: Duration,
     ) -> Result<Option<RemoteFile>, ReadError> {
         let Some(url) = self
+            .0
             .home()
             .store()
             .read()?
@@ -104,7 +109,7 @@ impl Node {
         else {
             return Ok(None);
         };
-        let cached = files::folder(self.home()).join(path.rsplit('/').next().unwrap_or_default());
+        let cached = files::folder(self.0.home()).join(path.rsplit('/').next().unwrap_or_default());
         if let Some(file) = files::open(&cached) {
             return Ok(Some(file));
         }
@@ -121,15 +126,15 @@ impl Node {
     }
 
     fn fetch_once(
-        self: &Arc<Self>,
+        self,
         name: &str,
         wait: Duration,
-        job: impl FnOnce(&Self) -> Result<(), ForeignError> + Send + 'static,
+        job: impl FnOnce(&Node) -> Result<(), ForeignError> + Send + 'static,
     ) -> bool {
         if ourspace_platform::IN_BROWSER {
             return false;
         }
-        let node = Arc::clone(self);
+        let node = Node::clone(self.0);
         let owned = name.to_owned();
         let run = move || {
             if let Err(error) = job(&node) {
@@ -137,7 +142,8 @@ impl Node {
             }
             node.foreign.finish(&owned);
         };
-        self.foreign
+        self.0
+            .foreign
             .fetch_once(name, wait, || thread::Builder::new().spawn(run).is_ok())
     }
 }

@@ -52,8 +52,8 @@ impl Node {
         let feed = handles::feed_of(&handle.name)
             .or_else(|| handle.domain.as_ref().map(handles::bluesky_feed));
         let client = match options.quiet {
-            Some(true) => self.anonymous_client(handle.network)?,
-            _ => self.best_client(handle.network)?,
+            Some(true) => self.connections().anonymous_client(handle.network)?,
+            _ => self.connections().best_client(handle.network)?,
         };
         // Only a feed can be in the public follow list.
         let is_listed =
@@ -70,7 +70,7 @@ impl Node {
             let is_bound = cache::followed(&self.home().store().read()?, domain)?.is_some();
             if is_bound
                 || matches!(
-                    self.account_of(&Who::Name(domain.clone())),
+                    self.names().account_of(&Who::Name(domain.clone())),
                     Ok(_) | Err(LookupError::Conflict(..))
                 )
             {
@@ -142,9 +142,9 @@ impl Node {
         // The user's server learns nothing of a quiet follow. Relays are not told who is reading.
         let mut client = match person.follow {
             Some(ForeignFollow::Quiet) if network != Network::Nostr => {
-                self.anonymous_client(network)?
+                self.connections().anonymous_client(network)?
             }
-            _ => self.best_client(network)?,
+            _ => self.connections().best_client(network)?,
         };
         client.trusted.clone_from(&person.trusted);
         client.is_quiet = person.follow == Some(ForeignFollow::Quiet);
@@ -171,6 +171,7 @@ impl Node {
         }
         if !is_quiet && !was_connected {
             match self
+                .connections()
                 .signed_in_client(client.network)?
                 .change(Change::Follow(&person.reference, true))
             {
@@ -191,7 +192,7 @@ impl Node {
         if !is_quiet && let Err(error) = poll::author(&mut client, &person, Purpose::Follow) {
             tracing::debug!(%error, "could not read a new follow's posts");
         }
-        self.foreign_changed();
+        self.connections().foreign_changed();
         Ok(is_quiet)
     }
 
@@ -211,12 +212,13 @@ impl Node {
             return Ok(None);
         };
         if person.follow == Some(ForeignFollow::Connected) {
-            self.signed_in_client(network)?
+            self.connections()
+                .signed_in_client(network)?
                 .change(Change::Follow(&person.reference, false))?;
         }
         self.home()
             .write(|writer| people::set_follow(writer, account, None))?;
-        self.foreign_changed();
+        self.connections().foreign_changed();
         Ok(Some(person.reference.url))
     }
 
@@ -304,7 +306,11 @@ impl Node {
             return Ok(());
         }
         let account = self
-            .look_up(self.anonymous_client(handle.network)?, &handle, false)
+            .look_up(
+                self.connections().anonymous_client(handle.network)?,
+                &handle,
+                false,
+            )
             .map_err(|error| ForeignError::refused(error.cause()))?;
         if self.client_for(account)?.1.follow.is_none() {
             self.follow_foreign(account, Some(true))?;

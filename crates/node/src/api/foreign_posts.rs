@@ -53,7 +53,7 @@ impl Node {
         let ((account, id), changed) = self.home().write(|writer| {
             outbox::respond(writer, network, &parent, draft, stage, options, self.now())
         })?;
-        self.foreign_changed();
+        self.connections().foreign_changed();
         Ok(Posted {
             account,
             id,
@@ -85,7 +85,7 @@ impl Node {
                     .iter()
                     .try_for_each(|item| outbox::delete(writer, *item, self.now()))
             })?;
-            self.foreign_changed();
+            self.connections().foreign_changed();
         }
         Ok(())
     }

@@ -15,11 +15,22 @@ use crate::{
     sync::network::NodeEvent,
 };
 
-/// Methods fail with a [`FriendError`], and change nothing then.
+#[derive(Clone, Copy, Debug)]
+pub struct Friends<'n>(&'n Node);
+
 impl Node {
+    /// Friends and audiences.
+    #[must_use]
+    pub fn friends(&self) -> Friends<'_> {
+        Friends(self)
+    }
+}
+
+/// Methods fail with a [`FriendError`], and change nothing then.
+impl Friends<'_> {
     /// The account that an address, a name or an invite link stands for. A link's peers are dialed.
-    pub fn friend_target(&self, target: &FollowTarget) -> Result<Account, FollowsError> {
-        match self.locate(target) {
+    pub fn target(self, target: &FollowTarget) -> Result<Account, FollowsError> {
+        match self.0.locate(target) {
             Err(LookError::Name(error)) => Err(error.into()),
             located => located.map_err(|_| FriendError::NotAPerson.into()),
         }
@@ -27,42 +38,46 @@ impl Node {
 
     /// Sends friend requests, or accepts them. The accounts are followed quietly unless they are
     /// followed already. With `history` they may read the user's earlier posts for friends.
-    pub fn add_friends(&self, accounts: &[Account], history: bool) -> Result<(), FriendError> {
-        self.accept_moves_to(accounts)?;
-        self.changed(manage::add(self.home(), self.now(), accounts, history))?;
+    pub fn add(self, accounts: &[Account], history: bool) -> Result<(), FriendError> {
+        self.0.recovery().accept_moves_to(accounts)?;
+        self.changed(manage::add(self.0.home(), self.0.now(), accounts, history))?;
         for account in accounts {
-            self.daemon().find(*account, Vec::new());
+            self.0.daemon().find(*account, Vec::new());
         }
         Ok(())
     }
 
     /// Removes friends, cancels requests or declines them.
-    pub fn remove_friends(&self, accounts: &[Account]) -> Result<(), FriendError> {
-        self.changed(manage::remove(self.home(), self.now(), accounts))
+    pub fn remove(self, accounts: &[Account]) -> Result<(), FriendError> {
+        self.changed(manage::remove(self.0.home(), self.0.now(), accounts))
     }
 
     /// Confirms some or all of the friends and group members that a revoked device added, or that
     /// a restored list has. Naming a friend who has moved confirms their successor.
-    pub fn confirm_friends(&self, only: Option<&[Account]>) -> Result<(), FriendError> {
+    pub fn confirm(self, only: Option<&[Account]>) -> Result<(), FriendError> {
         let only = only
-            .map(|accounts| self.accept_moves_of(accounts))
+            .map(|accounts| self.0.recovery().accept_moves_of(accounts))
             .transpose()?;
-        self.changed(manage::confirm(self.home(), self.now(), only.as_deref()))
+        self.changed(manage::confirm(
+            self.0.home(),
+            self.0.now(),
+            only.as_deref(),
+        ))
     }
 
     /// Creates a group or changes its members.
-    pub fn edit_group(&self, name: &str, edit: &GroupEdit) -> Result<(), FriendError> {
-        self.changed(manage::edit_group(self.home(), self.now(), name, edit))
+    pub fn edit_group(self, name: &str, edit: &GroupEdit) -> Result<(), FriendError> {
+        self.changed(manage::edit_group(self.0.home(), self.0.now(), name, edit))
     }
 
     /// Closes a group to new posts.
-    pub fn delete_group(&self, name: &str) -> Result<(), FriendError> {
-        self.changed(manage::delete_group(self.home(), self.now(), name))
+    pub fn delete_group(self, name: &str) -> Result<(), FriendError> {
+        self.changed(manage::delete_group(self.0.home(), self.0.now(), name))
     }
 
     /// Decrypts what has arrived, and publishes the keys, answers and relays that are due. The
     /// daemon calls this after every change; it only reads if there is nothing to do.
-    pub fn sync_friends(&self) -> Result<(), FriendError> {
+    pub fn sync(self) -> Result<(), FriendError> {
         match self.sync_keys()? {
             true => self.publish_relays(),
             false => Ok(()),
@@ -70,23 +85,23 @@ impl Node {
     }
 
     /// The same in a running node. A relay is encrypted for friends, so it first asks for removals.
-    pub(crate) async fn sync_friends_online(&self) -> Result<(), FriendError> {
-        if !self.sync_keys()? || !relay::is_due(self.home())? {
+    pub(crate) async fn sync_online(self) -> Result<(), FriendError> {
+        if !self.sync_keys()? || !relay::is_due(self.0.home())? {
             return Ok(());
         }
-        if let Err(error) = self.own_feed().catch_up(Otherwise::Hold).await {
+        if let Err(error) = self.0.own_feed().catch_up(Otherwise::Hold).await {
             tracing::debug!(%error, "could not ask for the changes of your other devices");
         }
         self.publish_relays()
     }
 
     /// Everything but the relays. Returns whether the node may sign.
-    fn sync_keys(&self) -> Result<bool, FriendError> {
+    fn sync_keys(self) -> Result<bool, FriendError> {
         self.decrypt()?;
-        let own = self.account();
-        let now = self.now();
+        let own = self.0.account();
+        let now = self.0.now();
         while receive::requests(
-            self.home(),
+            self.0.home(),
             now,
             |writer, from, name, request| match request {
                 Request::Rsvp {
@@ -108,57 +123,57 @@ impl Node {
                 }
             },
         )? {
-            if let Some(messenger) = self.daemon().messenger() {
+            if let Some(messenger) = self.0.daemon().messenger() {
                 messenger.notify();
             }
-            self.refresh_clients();
+            self.0.refresh_clients();
         }
-        if !self.home().may_sign_unasked()? {
+        if !self.0.home().may_sign_unasked()? {
             return Ok(false);
         }
-        if let Err(error) = self.invitations().answer() {
+        if let Err(error) = self.0.invitations().answer() {
             tracing::debug!(%error, "could not answer an accepted invitation yet");
         }
-        let members = self.new_chat_members()?;
-        if share::publish_due(self.home(), self.now(), || self.safe_time())? {
-            self.daemon().wake(Wake::Changed);
+        let members = self.0.chats().new_chat_members()?;
+        if share::publish_due(self.0.home(), self.0.now(), || self.0.safe_time())? {
+            self.0.daemon().wake(Wake::Changed);
             members
                 .into_iter()
-                .for_each(|account| self.daemon().find(account, Vec::new()));
+                .for_each(|account| self.0.daemon().find(account, Vec::new()));
         }
         Ok(true)
     }
 
-    fn publish_relays(&self) -> Result<(), FriendError> {
-        if relay::publish_due(self.home(), || self.safe_time())? {
-            self.daemon().wake(Wake::Changed);
+    fn publish_relays(self) -> Result<(), FriendError> {
+        if relay::publish_due(self.0.home(), || self.0.safe_time())? {
+            self.0.daemon().wake(Wake::Changed);
         }
         Ok(())
     }
 
     /// Processes the carriers that were added, changed or deleted.
-    pub(super) fn decrypt(&self) -> Result<(), FriendError> {
+    pub(super) fn decrypt(self) -> Result<(), FriendError> {
         loop {
-            let feeds = receive::carriers(self.home(), self.now())?;
+            let feeds = receive::carriers(self.0.home(), self.0.now())?;
             if feeds.is_empty() {
                 return Ok(());
             }
-            if let Some(events) = self.daemon().events() {
+            if let Some(events) = self.0.daemon().events() {
                 feeds
                     .into_iter()
                     .for_each(|feed| events.tell(NodeEvent::Feed(feed)));
             }
-            self.refresh_clients();
-            if let Some(messenger) = self.daemon().messenger() {
+            self.0.refresh_clients();
+            if let Some(messenger) = self.0.daemon().messenger() {
                 messenger.wake();
             }
         }
     }
 
-    pub(super) fn changed(&self, result: Result<(), FriendError>) -> Result<(), FriendError> {
+    pub(super) fn changed(self, result: Result<(), FriendError>) -> Result<(), FriendError> {
         result.inspect(|()| {
-            self.daemon().wake(Wake::Changed);
-            self.refresh_clients();
+            self.0.daemon().wake(Wake::Changed);
+            self.0.refresh_clients();
         })
     }
 }

@@ -102,7 +102,7 @@ impl HeldItems<'_> {
     pub fn send(self, id: Option<&str>) -> Result<(), HeldError> {
         let posts = self.posts(id)?;
         for post in &posts {
-            self.0.publish_draft(*post)?;
+            self.0.articles().publish_draft(*post)?;
         }
         self.decide(id, !posts.is_empty(), |writer, one| {
             send(writer, one, self.0.now())
@@ -113,7 +113,7 @@ impl HeldItems<'_> {
     pub fn discard(self, id: Option<&str>) -> Result<(), HeldError> {
         let posts = self.posts(id)?;
         for post in &posts {
-            self.0.delete_draft(*post)?;
+            self.0.articles().delete_draft(*post)?;
         }
         self.decide(id, !posts.is_empty(), |writer, one| {
             discard(writer, one, self.0.now())

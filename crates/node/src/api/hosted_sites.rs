@@ -227,7 +227,7 @@ impl HostedSites {
             OnMirror {
                 url,
                 downloads: self.downloads(),
-                app: self.node.browser_app(),
+                app: self.node.mirror().browser_app(),
             },
         )?;
         if let Some(base) = base {

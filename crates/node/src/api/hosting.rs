@@ -14,6 +14,7 @@ use ourspace_protocol::{
 };
 use serde::de::DeserializeOwned;
 
+use super::hosts::Hosts;
 use super::{Node, Wake};
 use crate::{
     hosting::{
@@ -25,25 +26,25 @@ use crate::{
     identity::Identity,
 };
 
-impl Node {
+impl Hosts<'_> {
     /// This device's mirrors or, on a mirror, its users.
     ///
     /// # Errors
     /// [`HostError`] if the store cannot be read.
-    pub fn hosting(&self) -> Result<HostingView, HostError> {
+    pub fn status(self) -> Result<HostingView, HostError> {
         let status = || {
             status::status(
-                self.home(),
-                self.host_call(HostCall::Addresses).ok().as_ref(),
+                self.0.home(),
+                self.0.host_call(HostCall::Addresses).ok().as_ref(),
             )
         };
-        let mirror = self.home().is_mirror_only()?.then(status).transpose()?;
-        let reader = self.home().store().read()?;
+        let mirror = self.0.home().is_mirror_only()?.then(status).transpose()?;
+        let reader = self.0.home().store().read()?;
         let hosts = client::hosts(&reader)?
             .into_iter()
             .filter(|host| !host.leaving);
         let hosts = hosts
-            .map(|host| host.view(&reader, self.account()))
+            .map(|host| host.view(&reader, self.0.account()))
             .collect::<Result<Vec<_>, _>>()?;
         Ok(HostingView {
             safe_to_close: hosts.iter().any(|host| host.state == HostState::Synced),
@@ -56,75 +57,89 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError::MirrorOnly`].
-    pub fn recheck_hosts(&self) -> Result<(), HostError> {
-        self.require_mirror(false)?;
+    pub fn recheck(self) -> Result<(), HostError> {
+        self.0.require_mirror(false)?;
         let reset = |host| Host {
             answered: [0; 32],
             failure: None,
             ..host
         };
-        self.hosting()?
+        self.status()?
             .hosts
             .iter()
-            .try_for_each(|host| self.change_host(&host.id, reset))
+            .try_for_each(|host| self.update(&host.id, reset))
     }
 
     /// Sets whether a mirror is told the user's friends and contacts.
     ///
     /// # Errors
     /// [`HostError::Unknown`].
-    pub fn set_host_contacts(&self, id: &str, contacts: bool) -> Result<(), HostError> {
-        self.change_host(id, |host| Host { contacts, ..host })
+    pub fn set_contacts(self, id: &str, contacts: bool) -> Result<(), HostError> {
+        self.update(id, |host| Host { contacts, ..host })
     }
 
     /// Stops using a mirror, which is told when it is next reached.
     ///
     /// # Errors
     /// [`HostError::Unknown`], [`HostError::OrphanedBackup`].
-    pub fn remove_host(&self, id: &str) -> Result<(), HostError> {
-        let reader = self.home().store().read()?;
+    pub fn remove(self, id: &str) -> Result<(), HostError> {
+        let reader = self.0.home().store().read()?;
         for host in client::hosts(&reader)? {
             if host.peer == id.trim() && host.has_irreplaceable_backup(&reader)? {
                 return Err(HostError::OrphanedBackup);
             }
         }
         drop(reader);
-        self.change_host(id, |host| Host {
+        self.update(id, |host| Host {
             leaving: true,
             ..host
         })
     }
 
-    pub(super) fn change_host(
-        &self,
+    pub(super) fn update(
+        self,
         id: &str,
         change: impl FnOnce(Host) -> Host,
     ) -> Result<(), HostError> {
-        self.require_mirror(false)?;
+        self.0.require_mirror(false)?;
         let id = id.trim();
-        let known = client::hosts(&self.home().store().read()?)?;
+        let known = client::hosts(&self.0.home().store().read()?)?;
         if !known.iter().any(|host| host.peer == id && !host.leaving) {
             return Err(HostError::Unknown);
         }
-        self.home().write(|writer| {
+        self.0.home().write(|writer| {
             Ok::<_, HostError>(client::update(writer, id, |host| host.map(change))?)
         })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(())
     }
+}
 
+#[derive(Clone, Copy, Debug)]
+pub struct Mirror<'n>(&'n Node);
+
+impl Node {
+    /// On a mirror: its users, and their requests.
+    #[must_use]
+    pub fn mirror(&self) -> Mirror<'_> {
+        Mirror(self)
+    }
+}
+
+impl Mirror<'_> {
     /// On a mirror: creates a code that admits one account, with a quota in bytes.
     ///
     /// # Errors
     /// [`HostError::NotAMirror`], [`HostError::NotRunning`].
-    pub fn create_host_pairing(&self, quota: Option<u64>) -> Result<HostPairing, HostError> {
-        self.require_mirror(true)?;
+    pub fn create_pairing(self, quota: Option<u64>) -> Result<HostPairing, HostError> {
+        self.0.require_mirror(true)?;
         let NodeAddresses {
             peer, addresses, ..
-        } = self.host_call(HostCall::Addresses)?;
+        } = self.0.host_call(HostCall::Addresses)?;
         let (secret, expires) = self
+            .0
             .home()
-            .write(|writer| server::create_code(writer, quota, self.now()))?;
+            .write(|writer| server::create_code(writer, quota, self.0.now()))?;
         Ok(HostPairing::new(
             &PairingCode::new(secret, peer, addresses),
             expires,
@@ -135,7 +150,7 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError::NotAMirror`], [`HostError::Unknown`].
-    pub fn set_user_quota(&self, user: Account, quota: u64) -> Result<(), HostError> {
+    pub fn set_user_quota(self, user: Account, quota: u64) -> Result<(), HostError> {
         self.change_user(user, Some(quota), Wake::Resync)
     }
 
@@ -144,55 +159,53 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError::NotAMirror`], [`HostError::Unknown`].
-    pub fn remove_user(&self, user: Account) -> Result<(), HostError> {
+    pub fn remove_user(self, user: Account) -> Result<(), HostError> {
         self.change_user(user, None, Wake::Purged)
     }
 
-    fn change_user(&self, user: Account, quota: Option<u64>, wake: Wake) -> Result<(), HostError> {
-        self.require_mirror(true)?;
-        server::set_quota(self.home(), user, quota, self.now())?;
-        self.daemon().wake(wake);
+    fn change_user(self, user: Account, quota: Option<u64>, wake: Wake) -> Result<(), HostError> {
+        self.0.require_mirror(true)?;
+        server::set_quota(self.0.home(), user, quota, self.0.now())?;
+        self.0.daemon().wake(wake);
         Ok(())
     }
 
     /// On a mirror: handles a peer's request, and returns the encoded response.
     #[must_use]
-    pub fn serve_host_request(&self, peer: &str, request: &[u8]) -> Vec<u8> {
+    pub fn serve(self, peer: &str, request: &[u8]) -> Vec<u8> {
         if let Some(reply) = self.serve_call(peer, request) {
             return reply;
         }
-        let response = self
-            .try_host_request(peer, request)
-            .unwrap_or_else(|error| {
-                let mut response = Response::default();
-                response.refused = Some(error.into_refusal());
-                response
-            });
+        let response = self.try_serve(peer, request).unwrap_or_else(|error| {
+            let mut response = Response::default();
+            response.refused = Some(error.into_refusal());
+            response
+        });
         serde_json::to_vec(&response).unwrap_or_default()
     }
 
-    fn try_host_request(&self, peer: &str, request: &[u8]) -> Result<Response, HostError> {
-        self.require_mirror(true)?;
-        let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
+    fn try_serve(self, peer: &str, request: &[u8]) -> Result<Response, HostError> {
+        self.0.require_mirror(true)?;
+        let own: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
         let Some(verified) = Request::verify(request, (peer, &own.peer)) else {
             let mut response = Response::default();
             response.data = self.answer_without_grant(request, peer, &own.peer)?;
             return Ok(response);
         };
-        let handled = server::handle(self.home(), &verified, peer, self.now());
+        let handled = server::handle(self.0.home(), &verified, peer, self.0.now());
         let (request, grant) = verified;
         if let Err(HostError::Refused(Refusal::NotPaired)) = handled {
-            return server::answer_removed(self.home(), &request, &grant, self.now());
+            return server::answer_removed(self.0.home(), &request, &grant, self.0.now());
         }
         if handled? {
-            self.daemon().wake(Wake::Changed);
+            self.0.daemon().wake(Wake::Changed);
         }
-        let data = server::handle_backup(self.home(), &request, &grant)?;
+        let data = server::handle_backup(self.0.home(), &request, &grant)?;
         if let Some(Action::Backup(part)) = &request.action
             && Descriptor::verify(&part.descriptor.0).is_some_and(|(one, _)| one.extends.is_some())
         {
             let mut response = Response::default();
-            Backups::of(self.home(), grant.account).report(grant.device, &mut response);
+            Backups::of(self.0.home(), grant.account).report(grant.device, &mut response);
             return Ok(response);
         }
         if matches!(request.action, Some(Action::Attachment(_))) {
@@ -200,19 +213,21 @@ impl Node {
             response.data = data;
             return Ok(response);
         }
-        let mut response = status::report(self.home(), &grant, &request, self.now())?;
+        let mut response = status::report(self.0.home(), &grant, &request, self.0.now())?;
         if let Some(Action::Link(offer)) = &request.action {
             response.claim =
-                rendezvous::offer(self.home(), grant.account, offer, self.now())?.map(Box::new);
+                rendezvous::offer(self.0.home(), grant.account, offer, self.0.now())?.map(Box::new);
         }
         let mut feeds = request.accounts;
         if let Some(Action::Resolve(account)) = request.action {
             feeds.push(account);
         }
-        self.host_call::<()>(HostCall::Offer(peer.to_owned(), feeds))?;
+        self.0
+            .host_call::<()>(HostCall::Offer(peer.to_owned(), feeds))?;
         if let Some(Action::Dial(peers)) = &request.action {
             // Users must not reach into the operator's network.
             let is_local = self
+                .0
                 .daemon()
                 .services()
                 .is_some_and(|services| services.local);
@@ -220,7 +235,7 @@ impl Node {
                 .iter()
                 .take(link::PEERS)
                 .filter_map(|text| text.parse::<Address>().ok());
-            self.daemon().dial(
+            self.0.daemon().dial(
                 peers
                     .filter(|one| is_local || is_public(one.ip()))
                     .collect(),
@@ -228,34 +243,46 @@ impl Node {
         }
         if request.pair.is_some() {
             // The feed may have been cached for another user, with a smaller quota.
-            self.daemon().find(grant.account, Vec::new());
+            self.0.daemon().find(grant.account, Vec::new());
         }
         response.app = own.https.as_ref().and_then(|https| https.app.clone());
         response.origin = own
             .https
-            .filter(|_| self.public_server().is_ok_and(|server| server.enabled))
+            .filter(|_| self.0.public_server().is_ok_and(|server| server.enabled))
             .and_then(HttpsStatus::working_origin);
-        (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
+        (response.addresses, response.page_port) = (own.addresses, self.0.daemon().public_port());
         Ok(response)
     }
 
     /// Serves a user who is restoring a backup, or a device that is being linked.
     fn answer_without_grant(
-        &self,
+        self,
         request: &[u8],
         peer: &str,
         own: &str,
     ) -> Result<Vec<Blob>, HostError> {
         if let Some(claim) = Claim::verify(request, (peer, own)) {
-            let answer = rendezvous::claim(self.home(), &claim, self.now())?;
+            let answer = rendezvous::claim(self.0.home(), &claim, self.0.now())?;
             return Ok(Vec::from_iter(answer.map(|text| Blob(text.into_bytes()))));
         }
         let (query, account) = Query::verify(request, (peer, own)).ok_or(Refusal::Other)?;
-        Ok(Backups::of(self.home(), account)
+        Ok(Backups::of(self.0.home(), account)
             .answer(query)
             .map_err(|_| Refusal::Other)?)
     }
 
+    /// On a mirror: the URL of the browser app that it offers.
+    #[must_use]
+    pub fn browser_app(self) -> Option<String> {
+        self.0
+            .host_call::<NodeAddresses>(HostCall::Addresses)
+            .ok()?
+            .https?
+            .app
+    }
+}
+
+impl Node {
     /// Sends an action that [stands alone](Action::stands_alone).
     pub(crate) async fn send_action(
         &self,
@@ -325,15 +352,6 @@ impl Node {
     ) -> Result<T, HostError> {
         serde_json::from_value(self.daemon().host_request(call).await?)
             .map_err(|error| HostError::Other(error.to_string()))
-    }
-
-    /// On a mirror: the URL of the browser app that it offers.
-    #[must_use]
-    pub fn browser_app(&self) -> Option<String> {
-        self.host_call::<NodeAddresses>(HostCall::Addresses)
-            .ok()?
-            .https?
-            .app
     }
 
     pub(super) fn require_mirror(&self, wanted: bool) -> Result<(), HostError> {

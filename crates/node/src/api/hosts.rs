@@ -184,7 +184,7 @@ impl Hosts<'_> {
     async fn change(self, id: Option<&str>, action: Action) -> Result<(String, Response)> {
         let host = self.one(id)?;
         let response = self.ask(&host, action).await?;
-        self.0.change_host(&host.peer, |mut host| {
+        self.0.hosts().update(&host.peer, |mut host| {
             host.response.handle.clone_from(&response.handle);
             host.response.guests = response.guests;
             host
@@ -197,7 +197,7 @@ impl Hosts<'_> {
         let host = self.one(Some(id))?;
         let (request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
         let response = self.0.send_to_host(&host, &request).await?;
-        self.0.change_host(id, |mut host| {
+        self.0.hosts().update(id, |mut host| {
             host.response.guests = response.guests;
             host.response.operator = response.operator;
             host
@@ -221,7 +221,7 @@ impl Hosts<'_> {
         if enabled && vault::is_off(self.0.home().store().read()?.private()?)? {
             return Err(HostError::VaultOff);
         }
-        self.0.change_host(&host.peer, |mut host| {
+        self.0.hosts().update(&host.peer, |mut host| {
             host.backup.enabled = enabled;
             host.backup.is_chosen = enabled;
             host.backup.requests += 1;
@@ -237,7 +237,8 @@ impl Hosts<'_> {
                 && node.connected.contains(&host.id)
                 && host.backup.pending
         };
-        Ok(self.0.home().may_sign_unasked()? && self.0.hosting()?.hosts.iter().any(is_pending))
+        Ok(self.0.home().may_sign_unasked()?
+            && self.0.hosts().status()?.hosts.iter().any(is_pending))
     }
 
     /// Asks for a new backup on each mirror whose last one lacks something.
@@ -264,7 +265,7 @@ impl Hosts<'_> {
             };
             drop(reader);
             if is_needed {
-                self.0.change_host(&host.peer, |mut host| {
+                self.0.hosts().update(&host.peer, |mut host| {
                     host.backup.requests += 1;
                     host
                 })?;

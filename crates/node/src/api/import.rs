@@ -104,7 +104,7 @@ impl Node {
         url: &str,
         trusted: &[String],
     ) -> Result<Option<File>, Box<dyn std::error::Error>> {
-        let mut client = self.anonymous_client(Network::Bluesky)?;
+        let mut client = self.connections().anonymous_client(Network::Bluesky)?;
         client.trusted = trusted.to_vec();
         let (url, private) = client.locate(url)?;
         let mut file = tempfile::tempfile_in(self.home().path())?;

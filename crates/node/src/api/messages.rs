@@ -11,6 +11,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Contact, ContactState, FileState, StoreError, StoredMessage, Writer};
 
+use super::conversations::Messages;
 use super::{FollowTarget, Node, Snapshot, Wake};
 use crate::messages::requests;
 use crate::{
@@ -23,7 +24,7 @@ use crate::{
     reading::read::ReadError,
 };
 
-/// The recipient that a user has named, from [`Node::addressee`].
+/// The recipient that a user has named, from [`Messages::addressee`](crate::api::Messages::addressee).
 #[derive(Clone, Copy, Debug)]
 pub struct Addressee {
     /// The peer.
@@ -81,31 +82,27 @@ impl service::Host for Node {
 }
 
 /// Methods fail with a [`MessageError`], and change nothing then.
-impl Node {
+impl Messages<'_> {
     /// Runs the daemon's message service until its messenger is stopped. Without a Tox client,
     /// messages travel in feeds only.
-    pub fn run_messenger(
-        &self,
-        inputs: Inputs,
-        tox: Option<Box<dyn Tox>>,
-    ) -> Result<(), MessageError> {
-        block_on(self.serve_messages(inputs, tox))
+    pub fn run(self, inputs: Inputs, tox: Option<Box<dyn Tox>>) -> Result<(), MessageError> {
+        block_on(self.serve(inputs, tox))
     }
 
     /// The same as a future that blocks.
-    pub async fn serve_messages(
-        &self,
+    pub async fn serve(
+        self,
         inputs: Inputs,
         tox: Option<Box<dyn Tox>>,
     ) -> Result<(), MessageError> {
-        match self.daemon().messenger() {
-            Some(messenger) => service::run(self.home(), self, messenger, inputs, tox).await,
+        match self.0.daemon().messenger() {
+            Some(messenger) => service::run(self.0.home(), self.0, messenger, inputs, tox).await,
             None => Ok(()),
         }
     }
 
     /// Parses an address, a name, an invite link, a Tox ID or a contact's Tox key.
-    pub fn addressee(&self, text: &str) -> Result<Addressee, MessageError> {
+    pub fn addressee(self, text: &str) -> Result<Addressee, MessageError> {
         let addressee = match (text.parse::<ToxId>(), text.parse::<Peer>()) {
             (Ok(id), _) => Addressee {
                 peer: Peer::Tox(id.key()),
@@ -121,22 +118,24 @@ impl Node {
                     .parse::<FollowTarget>()
                     .map_err(|error| error.to_string());
                 let account = target.and_then(|target| {
-                    self.friend_target(&target)
+                    self.0
+                        .friends()
+                        .target(&target)
                         .map_err(|error| error.to_string())
                 });
                 Peer::Account(account.map_err(MessageError::Target)?).into()
             }
         };
-        let reader = self.home().store().read()?;
+        let reader = self.0.home().store().read()?;
         let peer = reader.private()?.resolve(addressee.peer)?;
         let is_person = match peer {
             Peer::Group(_) => true,
             Peer::Account(account) => {
-                account != self.account() && !reader.is_placeholder(account)?
+                account != self.0.account() && !reader.is_placeholder(account)?
             }
             Peer::Tox(key) => !reader
                 .private()?
-                .tox_devices_of(self.account())?
+                .tox_devices_of(self.0.account())?
                 .iter()
                 .any(|one| one.id.key() == key),
         };
@@ -147,12 +146,12 @@ impl Node {
 
     /// Starts or cancels the download of a message's file, unless it is complete.
     pub fn download_file(
-        &self,
+        self,
         peer: Peer,
         id: MessageId,
         is_wanted: bool,
     ) -> Result<MessageView, MessageError> {
-        self.change_messages(|writer| {
+        self.write(|writer| {
             let private = writer.private();
             let find = || private.message(peer, id)?.ok_or(MessageError::NotFound);
             let message = find()?;
@@ -167,8 +166,8 @@ impl Node {
             }
             Ok(MessageView::new(
                 private,
-                self.account(),
-                self.now(),
+                self.0.account(),
+                self.0.now(),
                 find()?,
                 &ChatStatus::default(),
             )?)
@@ -176,20 +175,20 @@ impl Node {
     }
 
     /// Sends a contact request, or accepts one.
-    pub fn add_contact(&self, to: Addressee) -> Result<(), MessageError> {
+    pub fn add_contact(self, to: Addressee) -> Result<(), MessageError> {
         self.with_contact(to, |_| Ok::<_, MessageError>(()))
     }
 
     /// Disconnects a contact or declines a request, and ignores their requests from now on.
-    pub fn remove_contact(&self, peer: Peer) -> Result<(), MessageError> {
-        self.change_messages(|writer| contacts::remove(writer.private(), peer))?;
-        self.refresh_clients();
+    pub fn remove_contact(self, peer: Peer) -> Result<(), MessageError> {
+        self.write(|writer| contacts::remove(writer.private(), peer))?;
+        self.0.refresh_clients();
         Ok(())
     }
 
     /// Deletes a message or a whole conversation from this device, and cancels its delivery.
-    pub fn delete_messages(&self, peer: Peer, only: Option<MessageId>) -> Result<(), MessageError> {
-        self.change_messages(|writer| {
+    pub fn delete(self, peer: Peer, only: Option<MessageId>) -> Result<(), MessageError> {
+        self.write(|writer| {
             writer
                 .private()
                 .contact(peer)?
@@ -208,8 +207,8 @@ impl Node {
     }
 
     /// Marks a conversation as read. It only reads if that is so already.
-    pub fn mark_messages_read(&self, peer: Peer) -> Result<(), MessageError> {
-        let reader = self.home().store().read()?;
+    pub fn mark_read(self, peer: Peer) -> Result<(), MessageError> {
+        let reader = self.0.home().store().read()?;
         let seen = reader
             .private()?
             .contact(peer)?
@@ -218,52 +217,58 @@ impl Node {
         let (count, read) = reader.private()?.unread_messages(peer, seen)?;
         drop(reader);
         if count > 0 {
-            self.change_messages(|writer| {
+            self.write(|writer| {
                 let old = writer
                     .private()
                     .contact(peer)?
                     .ok_or(MessageError::NotFound)?;
-                conversation::note_read(writer, peer, self.now())?;
+                conversation::note_read(writer, peer, self.0.now())?;
                 writer.private().put_contact(&Contact { read, ..old })?;
-                Ok::<_, MessageError>(writer.private().start_timers(self.now())?)
+                Ok::<_, MessageError>(writer.private().start_timers(self.0.now())?)
             })?;
         }
         Ok(())
     }
 
     /// Tells a contact that the user is typing, for the next few seconds.
-    pub fn report_typing(&self, peer: Peer) {
-        if let Some(messenger) = self.daemon().messenger() {
+    pub fn report_typing(self, peer: Peer) {
+        if let Some(messenger) = self.0.daemon().messenger() {
             messenger.typing(peer);
         }
     }
 
     pub(super) fn with_contact<T, E: From<MessageError> + From<StoreError>>(
-        &self,
+        self,
         to: Addressee,
         job: impl FnOnce(&Writer<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let is_new = !self.home().store().read()?.private()?.is_contact(to.peer)?;
+        let is_new = !self
+            .0
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .is_contact(to.peer)?;
         if is_new {
-            contacts::refresh(self.home(), self.account(), self.now())?;
+            contacts::refresh(self.0.home(), self.0.account(), self.0.now())?;
         }
-        let value = self.change_messages(|writer| {
-            contacts::add(writer, to.peer, to.tox_id, self.now())?;
+        let value = self.write(|writer| {
+            contacts::add(writer, to.peer, to.tox_id, self.0.now())?;
             job(writer)
         })?;
         if let Some(account) = to.peer.account().filter(|_| is_new) {
-            self.daemon().wake(Wake::Changed);
-            self.daemon().find(account, Vec::new());
+            self.0.daemon().wake(Wake::Changed);
+            self.0.daemon().find(account, Vec::new());
         }
         Ok(value)
     }
 
-    pub(super) fn change_messages<T, E: From<MessageError> + From<StoreError>>(
-        &self,
+    pub(super) fn write<T, E: From<MessageError> + From<StoreError>>(
+        self,
         job: impl FnOnce(&Writer<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let value = self.home().store().write(job)?;
-        if let Some(messenger) = self.daemon().messenger() {
+        let value = self.0.home().store().write(job)?;
+        if let Some(messenger) = self.0.daemon().messenger() {
             messenger.wake();
             messenger.notify();
         }

@@ -9,6 +9,7 @@ use ourspace_protocol::host::{
 };
 
 use super::Node;
+use super::hosting::Mirror;
 use crate::{
     hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, TurnServer, calls, communities},
     identity::Identity,
@@ -58,13 +59,16 @@ impl Node {
             reply => reply.ok_or(HostError::Unreachable),
         }
     }
+}
 
+impl Mirror<'_> {
     /// On a mirror: the encoded reply to a peer's request, if that is a call.
-    pub(super) fn serve_call(&self, peer: &str, request: &[u8]) -> Option<Vec<u8>> {
+    pub(super) fn serve_call(self, peer: &str, request: &[u8]) -> Option<Vec<u8>> {
         let reply = match AnonymousCall::decode(request) {
             Some(call) => self
+                .0
                 .require_mirror(true)
-                .and_then(|()| calls::answer(self.home(), call)),
+                .and_then(|()| calls::answer(self.0.home(), call)),
             None if SignedCall::is_meant(request) => self.serve_signed_call(peer, request),
             None => return None,
         };
@@ -72,11 +76,11 @@ impl Node {
         Some(serde_json::to_vec(&reply).unwrap_or_default())
     }
 
-    fn serve_signed_call(&self, peer: &str, request: &[u8]) -> Result<Reply> {
-        self.require_mirror(true)?;
-        let home = self.home();
-        let now = self.now();
-        let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
+    fn serve_signed_call(self, peer: &str, request: &[u8]) -> Result<Reply> {
+        self.0.require_mirror(true)?;
+        let home = self.0.home();
+        let now = self.0.now();
+        let own: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
         let (call, grant) = SignedCall::verify(request, (peer, &own.peer)).ok_or(Refusal::Other)?;
         let user = calls::caller(&home.store().read()?, &grant, now)?;
         match (call, user) {
@@ -103,7 +107,7 @@ impl Node {
                 ))
             }
             (SignedCall::Operate(call), Some(user)) if user.is_operator => {
-                Ok(Reply::Operated(self.operator()?.serve(call)))
+                Ok(Reply::Operated(self.0.operator()?.serve(call)))
             }
             _ => Err(Refusal::NotPaired.into()),
         }
@@ -113,8 +117,8 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError`] if the store cannot be read.
-    pub fn serve_watches(&self, watches: &[Vec<Watch>]) -> Result<Vec<Option<Vec<u8>>>> {
-        let replies = calls::changed(self.home(), watches)?.into_iter();
+    pub fn serve_watches(self, watches: &[Vec<Watch>]) -> Result<Vec<Option<Vec<u8>>>> {
+        let replies = calls::changed(self.0.home(), watches)?.into_iter();
         Ok(replies
             .map(|reply| serde_json::to_vec(&reply?).ok())
             .collect())

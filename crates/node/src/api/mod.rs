@@ -86,15 +86,33 @@ pub(crate) mod website;
 mod website_urls;
 
 pub use self::{
+    access::Access,
+    access::Devices,
+    apps::Apps,
+    articles::Articles,
     calls::{CallRequest, Calls},
+    chats::Chats,
     communities::Communities,
+    connections::OtherNetworks,
+    contacts::AddressBook,
+    conversations::Messages,
+    feeds::CustomFeeds,
+    friends::Friends,
     hosted_sites::{HostedPage, HostedSites},
+    hosting::Mirror,
     hosts::Hosts,
     mirror_restore::{MirrorRestore, NodeRunner},
+    moderation::Moderation,
     names::Names,
+    numeric_ids::NumericIds,
     operator::Operator,
     payment_steps::Payments,
+    phone_alerts::Alerts,
     phone_link::{PhoneLink, PhoneLinkView, join_by_link},
+    phrases::PendingPhrases,
+    recovery::Recovery,
+    tokens::Tokens,
+    website::Site,
 };
 pub use crate::identity::vault::VaultState;
 pub use crate::people::events::EventError;

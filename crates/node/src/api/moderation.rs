@@ -43,15 +43,26 @@ pub enum ModerationError {
     Store(#[from] StoreError),
 }
 
+#[derive(Clone, Copy, Debug)]
+pub struct Moderation<'n>(&'n Node);
+
 impl Node {
+    /// Mutes, blocks and block lists.
+    #[must_use]
+    pub fn moderation(&self) -> Moderation<'_> {
+        Moderation(self)
+    }
+}
+
+impl Moderation<'_> {
     /// Mutes an account, a word, a thread or a post, until a time or for ever.
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn mute(&self, muted: &Muted, until: Option<Millis>) -> Result<(), HomeError> {
-        let store = self.home().store();
+    pub fn mute(self, muted: &Muted, until: Option<Millis>) -> Result<(), HomeError> {
+        let store = self.0.home().store();
         store.write(|writer| writer.mute(muted, until))?;
-        self.refresh_clients();
+        self.0.refresh_clients();
         Ok(())
     }
 
@@ -59,9 +70,9 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn unmute(&self, muted: &Muted) -> Result<(), HomeError> {
-        self.home().store().write(|writer| writer.unmute(muted))?;
-        self.refresh_clients();
+    pub fn unmute(self, muted: &Muted) -> Result<(), HomeError> {
+        self.0.home().store().write(|writer| writer.unmute(muted))?;
+        self.0.refresh_clients();
         Ok(())
     }
 
@@ -70,15 +81,15 @@ impl Node {
     ///
     /// # Errors
     /// [`ModerationError`].
-    pub fn block(&self, what: Purge) -> Result<(), ModerationError> {
-        mirror::purge(self.home(), what)?;
+    pub fn block(self, what: Purge) -> Result<(), ModerationError> {
+        mirror::purge(self.0.home(), what)?;
         if let Purge::Account(account) = what {
-            self.remove_history(account);
+            self.0.remove_history(account);
             self.refresh_in_communities(account)?;
-            follows::unlist(self.home(), self.now(), account)?;
+            follows::unlist(self.0.home(), self.0.now(), account)?;
         }
-        self.daemon().wake(Wake::Purged);
-        self.refresh_clients();
+        self.0.daemon().wake(Wake::Purged);
+        self.0.refresh_clients();
         Ok(())
     }
 
@@ -86,19 +97,19 @@ impl Node {
     ///
     /// # Errors
     /// [`ModerationError`].
-    pub fn unblock(&self, what: Purge) -> Result<(), ModerationError> {
-        mirror::unpurge(self.home(), what)?;
+    pub fn unblock(self, what: Purge) -> Result<(), ModerationError> {
+        mirror::unpurge(self.0.home(), what)?;
         if let Purge::Account(account) = what {
             self.refresh_in_communities(account)?;
         }
-        self.daemon().wake(Wake::Resync);
-        self.refresh_clients();
+        self.0.daemon().wake(Wake::Resync);
+        self.0.refresh_clients();
         Ok(())
     }
 
-    fn refresh_in_communities(&self, author: Account) -> Result<(), PublishError> {
-        let store = self.home().store();
-        Ok(store.write(|writer| refresh_author(writer, self.account(), author, self.now()))?)
+    fn refresh_in_communities(self, author: Account) -> Result<(), PublishError> {
+        let store = self.0.home().store();
+        Ok(store.write(|writer| refresh_author(writer, self.0.account(), author, self.0.now()))?)
     }
 
     /// Removes what was purged from the database log and, if no daemon runs, from the files.
@@ -106,9 +117,9 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn erase_purged(&self) -> Result<bool, HomeError> {
-        let emptied = self.home().store().empty_log()?;
-        while self.home().store().free_space()? {}
+    pub fn erase_purged(self) -> Result<bool, HomeError> {
+        let emptied = self.0.home().store().empty_log()?;
+        while self.0.home().store().free_space()? {}
         Ok(emptied)
     }
 
@@ -118,28 +129,28 @@ impl Node {
     /// # Errors
     /// [`ModerationError`].
     pub fn add_to_block_list(
-        &self,
+        self,
         account: Account,
         title: String,
         reason: String,
     ) -> Result<(), ModerationError> {
-        let store = self.home().store();
+        let store = self.0.home().store();
         if store.read()?.is_placeholder(account)? {
             return Err(ModerationError::WebFeed);
         }
-        let earlier = block_lists::entries_for(&store.read()?, self.account(), account)?;
+        let earlier = block_lists::entries_for(&store.read()?, self.0.account(), account)?;
         let draft = Draft {
             title: Some(title),
             text: reason,
             more: BTreeMap::from([Subject::Account(account).field()]),
             ..Draft::default()
         };
-        self.post(draft, None)?;
+        self.0.post(draft, None)?;
         if !earlier.is_empty() {
-            self.delete(&earlier)?;
+            self.0.delete(&earlier)?;
         }
         store.write(|writer| writer.mute(&Muted::Account(account), None))?;
-        self.refresh_clients();
+        self.0.refresh_clients();
         Ok(())
     }
 
@@ -148,13 +159,13 @@ impl Node {
     ///
     /// # Errors
     /// [`ModerationError`].
-    pub fn remove_from_block_list(&self, account: Account) -> Result<(), ModerationError> {
-        let store = self.home().store();
-        let entries = block_lists::entries_for(&store.read()?, self.account(), account)?;
+    pub fn remove_from_block_list(self, account: Account) -> Result<(), ModerationError> {
+        let store = self.0.home().store();
+        let entries = block_lists::entries_for(&store.read()?, self.0.account(), account)?;
         if !entries.is_empty() {
             store.write(|writer| writer.unmute(&Muted::Account(account)))?;
-            self.delete(&entries)?;
-            self.refresh_clients();
+            self.0.delete(&entries)?;
+            self.0.refresh_clients();
         }
         Ok(())
     }
@@ -163,10 +174,10 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn subscribe_to_block_list(&self, author: Account, on: bool) -> Result<(), HomeError> {
-        let store = self.home().store();
+    pub fn subscribe_to_block_list(self, author: Account, on: bool) -> Result<(), HomeError> {
+        let store = self.0.home().store();
         store.write(|writer| block_lists::subscribe(writer, author, on))?;
-        self.refresh_clients();
+        self.0.refresh_clients();
         Ok(())
     }
 
@@ -174,10 +185,10 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn exempt_from_block_lists(&self, account: Account, on: bool) -> Result<(), HomeError> {
-        let store = self.home().store();
+    pub fn exempt_from_block_lists(self, account: Account, on: bool) -> Result<(), HomeError> {
+        let store = self.0.home().store();
         store.write(|writer| block_lists::exempt(writer, account, on))?;
-        self.refresh_clients();
+        self.0.refresh_clients();
         Ok(())
     }
 
@@ -186,8 +197,8 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn change_lists(&self, change: impl FnOnce(&mut Lists)) -> Result<bool, HomeError> {
-        let store = self.home().store();
+    pub fn change_lists(self, change: impl FnOnce(&mut Lists)) -> Result<bool, HomeError> {
+        let store = self.0.home().store();
         Ok(store.write(|writer| lists::change(writer, change))?)
     }
 }

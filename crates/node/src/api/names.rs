@@ -86,7 +86,7 @@ impl From<HomeError> for ClaimError {
 pub struct Names<'n>(&'n Node);
 
 impl Names<'_> {
-    /// See [`Node::check_name`].
+    /// See [`Names::check_name`](crate::api::Names::check_name).
     pub async fn check(self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
         let online = self.0.online_async().map_err(LookupError::from)?;
         let via = match rpc {
@@ -129,19 +129,21 @@ impl Node {
     pub fn names(&self) -> Names<'_> {
         Names(self)
     }
+}
 
+impl Names<'_> {
     /// The account that an address or a name means, for anything but a payment. A name that is
     /// bound to a follow, or that was checked today, needs no lookup.
     ///
     /// # Errors
     /// [`LookupError`].
-    pub fn account_of(&self, who: &Who) -> Result<Account, LookupError> {
+    pub fn account_of(self, who: &Who) -> Result<Account, LookupError> {
         let name = match who {
             Who::Account(account) => return Ok(*account),
             Who::Name(name) => name,
         };
-        let reader = self.home().store().read()?;
-        let now = self.now();
+        let reader = self.0.home().store().read()?;
+        let now = self.0.now();
         let entry = cache::get(&reader, name)?;
         let stored = entry.as_ref().and_then(|entry| entry.account(now));
         let current = stored.filter(|_| entry.is_some_and(|entry| now < entry.next_check));
@@ -149,7 +151,7 @@ impl Node {
             return Ok(account);
         }
         drop(reader);
-        let online = self.online().map_err(LookupError::from);
+        let online = self.0.online().map_err(LookupError::from);
         let found = online.and_then(|online| block_on(check::resolve_quickly(online, name)));
         match (found, stored) {
             (Err(LookupError::Unreachable(..) | LookupError::Offline(_)), Some(account)) => {
@@ -162,14 +164,14 @@ impl Node {
     /// The account that a search query is the address or name of. Unless `look_up` is set, a name
     /// is only looked up if it is written with `@`: `node.js` is more likely a word.
     #[must_use]
-    pub fn searched_account(&self, query: &str, look_up: bool) -> Option<Account> {
+    pub fn searched_account(self, query: &str, look_up: bool) -> Option<Account> {
         let who: Who = query.parse().ok()?;
         if let Who::Name(name) = &who
             && !look_up
             && !query.trim_start().starts_with('@')
         {
-            let entry = cache::get(&self.home().store().read().ok()?, name).ok()??;
-            return entry.account(self.now());
+            let entry = cache::get(&self.0.home().store().read().ok()?, name).ok()??;
+            return entry.account(self.0.now());
         }
         self.account_of(&who).ok()
     }
@@ -179,16 +181,16 @@ impl Node {
     ///
     /// # Errors
     /// [`ClaimError`]. A name that leads nowhere is not an error: the steps say why.
-    pub fn check_name(&self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
-        block_on(self.names().check(name, rpc))
+    pub fn check_name(self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
+        block_on(self.check(name, rpc))
     }
 
     /// Puts a name first in the user's profile, or removes it.
     ///
     /// # Errors
     /// [`ClaimError`].
-    pub fn claim_name(&self, name: &Name, claim: bool) -> Result<(), ClaimError> {
-        self.writable(|node| {
+    pub fn claim(self, name: &Name, claim: bool) -> Result<(), ClaimError> {
+        self.0.writable(|node| {
             let profile = node
                 .snapshot()
                 .and_then(|snapshot| snapshot.profile(node.account()));
@@ -213,8 +215,8 @@ impl Node {
     ///
     /// # Errors
     /// [`ReadError`].
-    pub fn named_profile(&self, profile: ProfileView) -> Result<NamedProfile, ReadError> {
-        let snapshot = self.snapshot()?;
+    pub fn named_profile(self, profile: ProfileView) -> Result<NamedProfile, ReadError> {
+        let snapshot = self.0.snapshot()?;
         let account = profile.account;
         Ok(NamedProfile {
             profile,
@@ -227,13 +229,13 @@ impl Node {
     ///
     /// # Errors
     /// [`ReadError`].
-    pub fn named_invite(&self, invite: Invite) -> Result<NamedInvite, ReadError> {
-        let name = self.snapshot()?.name_of(self.account())?;
+    pub fn named_invite(self, invite: Invite) -> Result<NamedInvite, ReadError> {
+        let name = self.0.snapshot()?.name_of(self.0.account())?;
         Ok(NamedInvite { invite, name })
     }
 
     /// The accounts that a text mentions by name. The names are looked up in parallel.
-    pub(super) fn mentioned_by_name(&self, text: &str) -> Vec<Account> {
+    pub(super) fn mentioned_by_name(self, text: &str) -> Vec<Account> {
         let names = mentioned_names(text).into_iter().take(MAX_MENTIONS);
         if IN_BROWSER {
             return names

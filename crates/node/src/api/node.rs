@@ -22,15 +22,16 @@ use crate::{
     },
 };
 
-/// An account's data directory, and the daemon that syncs it.
+/// An account's data directory, and the daemon that syncs it. Clones share all state.
+#[derive(Clone)]
 pub struct Node {
     home: Arc<Home>,
     daemon: Arc<dyn Daemon>,
     account: Account,
-    block_lists: block_lists::Cache,
-    pub(super) password_attempts: RateLimit,
-    pub(crate) foreign: Runtime,
-    pub(super) uploads: Uploads,
+    block_lists: Arc<block_lists::Cache>,
+    pub(super) password_attempts: Arc<RateLimit>,
+    pub(crate) foreign: Arc<Runtime>,
+    pub(super) uploads: Arc<Uploads>,
 }
 
 impl fmt::Debug for Node {
@@ -56,10 +57,10 @@ impl Node {
             home,
             daemon,
             account,
-            block_lists: block_lists::Cache::default(),
-            password_attempts: RateLimit::default(),
-            foreign: Runtime::default(),
-            uploads: Uploads::default(),
+            block_lists: Arc::default(),
+            password_attempts: Arc::default(),
+            foreign: Arc::default(),
+            uploads: Arc::default(),
         }
     }
 

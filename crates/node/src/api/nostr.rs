@@ -68,7 +68,7 @@ impl NostrAccount<'_> {
     /// # Errors
     /// [`ForeignError`]; nothing is changed then.
     pub fn restore(self, id: &str) -> Result<(), ForeignError> {
-        let mut client = self.0.signed_in_client(Network::Nostr)?;
+        let mut client = self.0.connections().signed_in_client(Network::Nostr)?;
         let mut found = versions(self.0.home().store().read()?.private()?)?;
         found.retain(|version| id.len() >= 4 && version.id.starts_with(&id.to_lowercase()));
         let [version] = found.as_slice() else {
@@ -80,7 +80,7 @@ impl NostrAccount<'_> {
         if let Err(error) = poll::follows(&mut client) {
             tracing::debug!(%error, "could not read the restored follow list");
         }
-        self.0.foreign_changed();
+        self.0.connections().foreign_changed();
         Ok(())
     }
 
@@ -116,7 +116,7 @@ impl NostrAccount<'_> {
             session.skipped_relays.extend(is_skipped.then_some(relay));
             Ok::<_, ForeignError>(connection.save(writer.private())?)
         })?;
-        self.0.foreign_changed();
+        self.0.connections().foreign_changed();
         Ok(())
     }
 }

@@ -70,10 +70,21 @@ impl Entity {
     }
 }
 
+#[derive(Clone, Copy, Debug)]
+pub struct NumericIds<'n>(&'n Node);
+
 impl Node {
+    /// The numeric IDs that Mastodon apps need.
+    #[must_use]
+    pub fn numeric_ids(&self) -> NumericIds<'_> {
+        NumericIds(self)
+    }
+}
+
+impl NumericIds<'_> {
     /// Numbers a batch of new posts, and returns whether there were any. It only reads otherwise.
-    pub fn number_posts(&self) -> Result<bool, ReadError> {
-        let is_due = self.home().store().read()?.private()?.has_unnumbered()?;
+    pub fn number_posts(self) -> Result<bool, ReadError> {
+        let is_due = self.0.home().store().read()?.private()?.has_unnumbered()?;
         if is_due {
             self.assign_ids(&Unnumbered::new())?;
         }
@@ -81,24 +92,28 @@ impl Node {
     }
 
     /// Numbers a batch of the posts from before the API was turned on, and returns whether there were any.
-    pub fn number_older_posts(&self) -> Result<bool, ReadError> {
-        let is_due = self.snapshot()?.lacks_ids_above(0)?;
+    pub fn number_older_posts(self) -> Result<bool, ReadError> {
+        let is_due = self.0.snapshot()?.lacks_ids_above(0)?;
         if is_due {
-            self.home().store().write(|writer| {
-                writer.private().number_posts(self.account(), self.now())?;
-                writer.private().backfill_ids(self.now())?;
-                writer.private().number_posts(self.account(), self.now())
+            self.0.home().store().write(|writer| {
+                writer
+                    .private()
+                    .number_posts(self.0.account(), self.0.now())?;
+                writer.private().backfill_ids(self.0.now())?;
+                writer
+                    .private()
+                    .number_posts(self.0.account(), self.0.now())
             })?;
         }
         Ok(is_due)
     }
 
-    pub fn assign_ids(&self, entities: &Unnumbered) -> Result<(), ReadError> {
+    pub fn assign_ids(self, entities: &Unnumbered) -> Result<(), ReadError> {
         let mut entities = Vec::from_iter(entities);
-        let now = self.now();
+        let now = self.0.now();
         entities.sort_by_key(|(_, (date, is_live))| (*is_live, *date));
-        Ok(self.home().store().write(|writer| {
-            writer.private().number_posts(self.account(), now)?;
+        Ok(self.0.home().store().write(|writer| {
+            writer.private().number_posts(self.0.account(), now)?;
             entities.iter().try_for_each(|(one, (date, is_live))| {
                 writer
                     .private()
@@ -108,8 +123,9 @@ impl Node {
     }
 
     /// Keeps the ID of something that was renamed.
-    pub fn reassign_id(&self, id: i64, entity: &Entity) -> Result<(), ReadError> {
+    pub fn reassign_id(self, id: i64, entity: &Entity) -> Result<(), ReadError> {
         Ok(self
+            .0
             .home()
             .store()
             .write(|writer| writer.private().reassign_id(id, &entity.key()))?)

@@ -104,9 +104,14 @@ impl Operator<'_> {
     fn answer(self, call: OperatorCall) -> Result<Value> {
         Ok(match call {
             OperatorCall::Run(command) => json!(self.apply(command)?),
-            OperatorCall::Pair(quota) => json!(self.0.create_host_pairing(quota)?),
+            OperatorCall::Pair(quota) => json!(self.0.mirror().create_pairing(quota)?),
             OperatorCall::Status([users, reports, requests]) => {
-                let mut status = self.0.hosting()?.mirror.ok_or(HostError::NotAMirror)?;
+                let mut status = self
+                    .0
+                    .hosts()
+                    .status()?
+                    .mirror
+                    .ok_or(HostError::NotAMirror)?;
                 let mut room = STATUS_BYTES;
                 let has_more = page(&mut status.users, users, &mut room)
                     | page(&mut status.reports, reports, &mut room)
@@ -119,7 +124,7 @@ impl Operator<'_> {
     /// The mirror's users, reports and requests to join.
     pub async fn status(self) -> Result<MirrorStatus> {
         if self.remote()?.is_none() {
-            return self.0.hosting()?.mirror.ok_or(HostError::NotAMirror);
+            return self.0.hosts().status()?.mirror.ok_or(HostError::NotAMirror);
         }
         let (mut all, mut has_more): (MirrorStatus, bool) =
             self.call(OperatorCall::Status([0; 3])).await?;
@@ -187,8 +192,10 @@ impl Operator<'_> {
         let node = self.0;
         let home = self.0.home();
         match command {
-            OperatorCommand::Quota(user, bytes) => node.set_user_quota(self.user(&user)?, bytes),
-            OperatorCommand::Remove(user) => node.remove_user(self.user(&user)?),
+            OperatorCommand::Quota(user, bytes) => {
+                node.mirror().set_user_quota(self.user(&user)?, bytes)
+            }
+            OperatorCommand::Remove(user) => node.mirror().remove_user(self.user(&user)?),
             OperatorCommand::Allowance(guests) => self.set_allowance(guests),
             OperatorCommand::Total(bytes) => {
                 node.writable(|node| {
@@ -246,7 +253,7 @@ impl Operator<'_> {
         self.0.writable(|node| {
             files
                 .into_iter()
-                .try_for_each(|cid| node.block(Purge::Cid(cid)))
+                .try_for_each(|cid| node.moderation().block(Purge::Cid(cid)))
                 .map_err(|error| HostError::Other(error.to_string()))?;
             let evict = |(row, _)| {
                 node.home()

@@ -6,6 +6,7 @@ use ourspace_protocol::{feed::clean, limits, payment::Tip, time::Millis};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::payment_steps::Payments;
 use super::{Node, Snapshot, Wake};
 use crate::{
     payments::{PayError, Payment, PaymentView, Status, claim::Claim, ledger, tips},
@@ -26,13 +27,13 @@ struct Pending {
     retry_at: Millis,
 }
 
-impl Node {
+impl Payments<'_> {
     /// Has the recipient of a prepared payment told privately, with a note, once it is confirmed. A
     /// tip is announced by its like instead.
     ///
     /// # Errors
     /// [`PayError`] if the note is too long, or for a tip.
-    pub fn notify_recipient(&self, payment: &Payment, note: &str) -> Result<(), PayError> {
+    pub fn notify_recipient(self, payment: &Payment, note: &str) -> Result<(), PayError> {
         let note = clean::line(note, usize::MAX).unwrap_or_default();
         if note.len() > limits::LINE_BYTES || payment.tip.is_some() && !note.is_empty() {
             return Err(PayError::Recipient(format!(
@@ -46,25 +47,26 @@ impl Node {
         let pending = Pending {
             id: payment.id.clone(),
             note,
-            since: self.now(),
+            since: self.0.now(),
             retry_at: 0,
         };
-        self.home()
+        self.0
+            .home()
             .write(|writer| Ok(writer.put_setting(&format!("{PENDING}{}", payment.id), &pending)?))
     }
 
     /// Whether the recipient was to be notified, but will not be because another address has paid.
-    pub fn is_notice_withheld(&self, payment: &Payment) -> Result<bool, PayError> {
+    pub fn is_notice_withheld(self, payment: &Payment) -> Result<bool, PayError> {
         let key = format!("{PENDING}{}", payment.id);
-        let pending: Option<Pending> = self.home().store().read()?.setting(&key)?;
+        let pending: Option<Pending> = self.0.home().store().read()?.setting(&key)?;
         let is_confirmed = payment.progress.status == Status::Confirmed;
         Ok(pending.is_some() && is_confirmed && !self.is_own_confirmed(payment))
     }
 
     /// Sends the notices that are due, and returns the time until the next attempt.
-    pub(crate) fn send_payment_notices(&self) -> Result<Duration, FriendError> {
-        let store = self.home().store();
-        let now = self.now();
+    pub(crate) fn send_payment_notices(self) -> Result<Duration, FriendError> {
+        let store = self.0.home().store();
+        let now = self.0.now();
         let mut next = Millis::MAX;
         let all: Vec<Pending> = store.read()?.settings_under(PENDING)?;
         for mut pending in all {
@@ -93,22 +95,22 @@ impl Node {
     }
 
     /// The recipient cannot attribute what another wallet paid.
-    fn is_own_confirmed(&self, payment: &Payment) -> bool {
+    fn is_own_confirmed(self, payment: &Payment) -> bool {
         payment.progress.status == Status::Confirmed
-            && payment.progress.payer == Some(self.account())
+            && payment.progress.payer == Some(self.0.account())
     }
 
     /// False if no device of the recipient is known.
     fn send_payment_notice(
-        &self,
+        self,
         payment: &Payment,
         note: &str,
         key: &str,
     ) -> Result<bool, FriendError> {
         let to = payment.recipient.account;
-        let mut heads = self.home().store().read()?.heads(to)?;
+        let mut heads = self.0.home().store().read()?.heads(to)?;
         if heads.is_empty()
-            && let (Some(previews), Ok(online)) = (self.daemon().previews(), self.online())
+            && let (Some(previews), Ok(online)) = (self.0.daemon().previews(), self.0.online())
         {
             heads = online.wait(previews.heads(to)).unwrap_or_default();
         }
@@ -126,7 +128,7 @@ impl Node {
             token: payment.asset.token,
             proof: None,
         };
-        session::run(self.home(), self.safe_time(), None, |session| {
+        session::run(self.0.home(), self.0.safe_time(), None, |session| {
             payment_notice::send(
                 session,
                 to,
@@ -138,7 +140,7 @@ impl Node {
             )?;
             Ok(session.writer.remove_setting(key)?)
         })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(true)
     }
 }

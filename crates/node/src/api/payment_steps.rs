@@ -1,6 +1,4 @@
-//! The steps of a payment that wait for a chain, in the form that the browser app can run.
-//!
-//! They block their thread, although they are `async`. The methods of [`Node`] with the same purpose document them.
+//! The steps of a payment that wait for a chain.
 
 use std::time::{Duration, Instant};
 
@@ -43,7 +41,11 @@ impl Payments<'_> {
         Ok(chains::in_use(&self.0.home().store().read()?)?)
     }
 
-    pub(super) async fn quote(self, request: &PayRequest) -> Result<Payment> {
+    /// Resolves the recipient and estimates the fee. Nothing is stored or signed.
+    ///
+    /// If the same payment was sent before and the user has not seen its outcome, that one is
+    /// returned instead; its status is then not [`Prepared`](crate::payments::Status::Prepared).
+    pub async fn quote(self, request: &PayRequest) -> Result<Payment> {
         let payee = match payment_link(&request.to).map_err(PayError::Recipient)? {
             Some(link) => Payee::Request(link),
             None => match request.to.parse::<Who>() {
@@ -63,7 +65,7 @@ impl Payments<'_> {
         Box::pin(quote::prepare(self.0.online_async()?, &payee, request)).await
     }
 
-    /// See [`Node::prepare_payment`].
+    /// Like [`quote`](Self::quote), and stores it for a later confirmation.
     pub async fn prepare(self, request: &PayRequest) -> Result<Payment> {
         let payment = self.quote(request).await?;
         if payment.progress.status == Status::Prepared {
@@ -72,16 +74,19 @@ impl Payments<'_> {
         Ok(payment)
     }
 
-    /// See [`Node::payment`].
+    /// A stored payment with a current fee, or with its current state on chain as far as the
+    /// endpoint answers.
     pub async fn current(self, id: &str) -> Result<Payment> {
-        let payment = self.0.stored_payment(id)?;
+        let payment = self.0.payments().stored(id)?;
         match payment.progress.status {
             Status::Prepared => quote::requote(self.0.online_async()?, payment).await,
             _ => Ok(self.await_outcome(payment, Duration::ZERO).await),
         }
     }
 
-    pub(super) async fn await_outcome(self, mut payment: Payment, timeout: Duration) -> Payment {
+    /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
+    /// it stays pending.
+    pub async fn await_outcome(self, mut payment: Payment, timeout: Duration) -> Payment {
         let start = Instant::now();
         let mut pause = POLL.first;
         loop {
@@ -111,7 +116,9 @@ impl Payments<'_> {
         Ok(payment)
     }
 
-    /// See [`Node::attach_transaction`].
+    /// Records the transaction with which another wallet made a payment. Unless the hash is the
+    /// answer `from_wallet` to our request, it must turn out to be this transfer. `proof` is that wallet's
+    /// signature of [`Tip::statement`](ourspace_protocol::payment::Tip::statement).
     pub async fn attach(
         self,
         id: &str,
@@ -122,17 +129,24 @@ impl Payments<'_> {
         external::attach(self.0.online_async()?, id, hash, from_wallet, proof).await
     }
 
-    /// See [`Node::wallet`].
+    /// The account's balances on all networks, or on the one given by name or endpoint.
+    ///
+    /// # Errors
+    /// [`PayError`]. A network that fails has its error in the result.
     pub async fn wallet(self, chain: Option<&str>, rpc: Option<&str>) -> Result<Wallet> {
         let chains = self.selected_chains(chain, rpc).await?;
         Ok(Wallet {
             account: self.0.account(),
-            receive_uri: self.0.receive_uri(),
+            receive_uri: self.0.payments().receive_uri(),
             chains: balances::on(self.0.online_async()?, &chains).await?,
         })
     }
 
-    /// See [`Node::sync_payments`].
+    /// Checks pending payments and unconfirmed tips now: on all networks, or through one endpoint.
+    /// No endpoint is called unless there is something to check.
+    ///
+    /// # Errors
+    /// [`PayError`]. If a network fails, its payments stay as they are.
     pub async fn sync(self, rpc: Option<&str>) -> Result<()> {
         let online = self.0.online_async()?;
         let chains = self.selected_chains(None, rpc).await?;
@@ -165,7 +179,10 @@ impl Payments<'_> {
         })
     }
 
-    /// See [`Node::edit_chain`].
+    /// Changes a network, or adds one.
+    ///
+    /// # Errors
+    /// [`ChainsError`]; nothing is changed then.
     pub async fn edit_chain(
         self,
         name: &str,

@@ -12,6 +12,7 @@ use ourspace_protocol::{
 };
 use ourspace_wallet::SecretKey;
 
+use super::payment_steps::Payments;
 use super::{node::Node, public::PublicFiles, snapshot::Snapshot, target::payment_link};
 use crate::{
     payments::{
@@ -24,41 +25,13 @@ use crate::{
     reading::read::ReadError,
 };
 
-impl Node {
-    /// Resolves the recipient and estimates the fee. Nothing is stored or signed.
-    ///
-    /// If the same payment was sent before and the user has not seen its outcome, that one is
-    /// returned instead; its status is then not [`Prepared`](crate::payments::Status::Prepared).
-    ///
-    /// # Errors
-    /// [`PayError`].
-    pub fn quote_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
-        block_on(self.payments().quote(request))
-    }
-
-    /// Like [`quote_payment`](Self::quote_payment), and stores it for a later confirmation.
-    ///
-    /// # Errors
-    /// [`PayError`].
-    pub fn prepare_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
-        block_on(self.payments().prepare(request))
-    }
-
-    /// A stored payment with a current fee, or with its current state on chain as far as the
-    /// endpoint answers.
-    ///
-    /// # Errors
-    /// [`PayError`].
-    pub fn payment(&self, id: &str) -> Result<Payment, PayError> {
-        block_on(self.payments().current(id))
-    }
-
+impl Payments<'_> {
     /// A payment as it is stored.
     ///
     /// # Errors
     /// [`PayError::Unknown`].
-    pub fn stored_payment(&self, id: &str) -> Result<Payment, PayError> {
-        ledger::get(&self.home().store().read()?, id)
+    pub fn stored(self, id: &str) -> Result<Payment, PayError> {
+        ledger::get(&self.0.home().store().read()?, id)
     }
 
     /// Signs a payment with the account key, stores it and broadcasts it. Sending it again changes
@@ -66,20 +39,16 @@ impl Node {
     ///
     /// # Errors
     /// [`PayError`]; nothing was signed then.
-    pub fn send_payment(
-        &self,
-        payment: &Payment,
-        approval: Approval<'_>,
-    ) -> Result<Payment, PayError> {
-        block_on(send::send(self.online()?, payment, approval))
+    pub fn send(self, payment: &Payment, approval: Approval<'_>) -> Result<Payment, PayError> {
+        block_on(send::send(self.0.online()?, payment, approval))
     }
 
     /// The highest fee for canceling or speeding up a pending payment that was signed here.
     ///
     /// # Errors
     /// [`PayError`].
-    pub fn quote_replacement(&self, id: &str, kind: Replacement) -> Result<Units, PayError> {
-        block_on(replace::fee_limit(self.online()?, id, kind))
+    pub fn quote_replacement(self, id: &str, kind: Replacement) -> Result<Units, PayError> {
+        block_on(replace::fee_limit(self.0.online()?, id, kind))
     }
 
     /// Signs a transaction that takes the place of a pending payment's, for a fee of at most
@@ -87,59 +56,37 @@ impl Node {
     ///
     /// # Errors
     /// [`PayError`]; the payment is still pending then.
-    pub fn replace_payment(
-        &self,
+    pub fn replace(
+        self,
         id: &str,
         (kind, limit): (Replacement, Units),
         key: &SecretKey,
     ) -> Result<Payment, PayError> {
-        block_on(replace::replace(self.online()?, id, kind, limit, key))
-    }
-
-    /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
-    /// it stays pending.
-    #[must_use]
-    pub fn await_payment(&self, payment: Payment, timeout: Duration) -> Payment {
-        block_on(self.payments().await_outcome(payment, timeout))
+        block_on(replace::replace(self.0.online()?, id, kind, limit, key))
     }
 
     /// Notes that the user has seen a payment's outcome, so that the same one can be made again.
     ///
     /// # Errors
     /// [`PayError`].
-    pub fn acknowledge_payment(&self, shown: &Payment) -> Result<(), PayError> {
-        ledger::acknowledge(self.home(), shown, self.now())
+    pub fn acknowledge(self, shown: &Payment) -> Result<(), PayError> {
+        ledger::acknowledge(self.0.home(), shown, self.0.now())
     }
 
     /// Notes that a browser wallet is about to be asked for a payment, or that it has declined.
     ///
     /// # Errors
     /// [`PayError::Sent`] if a wallet was already asked, or there is a transaction.
-    pub fn set_awaiting_wallet(&self, id: &str, awaiting: bool) -> Result<Payment, PayError> {
-        external::set_awaiting(self.home(), id, self.now(), awaiting)
-    }
-
-    /// Records the transaction with which another wallet made a payment. Unless the hash is the
-    /// answer `from_wallet` to our request, it must turn out to be this transfer. `proof` is that wallet's
-    /// signature of [`Tip::statement`](ourspace_protocol::payment::Tip::statement).
-    ///
-    /// # Errors
-    /// [`PayError`].
-    pub fn attach_transaction(
-        &self,
-        id: &str,
-        (hash, from_wallet): (TxHash, bool),
-        proof: Option<&str>,
-    ) -> Result<Payment, PayError> {
-        block_on(self.payments().attach(id, hash, from_wallet, proof))
+    pub fn set_awaiting_wallet(self, id: &str, awaiting: bool) -> Result<Payment, PayError> {
+        external::set_awaiting(self.0.home(), id, self.0.now(), awaiting)
     }
 
     /// Deletes a payment that has no transaction, or notes that another wallet has canceled it.
     ///
     /// # Errors
     /// [`PayError::Sent`], [`PayError::Unknown`].
-    pub fn discard_payment(&self, id: &str) -> Result<(), PayError> {
-        ledger::discard(self.home(), id, self.now())
+    pub fn discard(self, id: &str) -> Result<(), PayError> {
+        ledger::discard(self.0.home(), id, self.0.now())
     }
 
     /// A transfer in the forms that wallets take. It needs no network.
@@ -147,13 +94,14 @@ impl Node {
     /// # Errors
     /// [`PayError`] if the node has no adapters.
     pub fn wallet_request(
-        &self,
+        self,
         chain_id: u64,
         transfer: Transfer,
     ) -> Result<RequestView, PayError> {
         Ok(RequestView {
             uri: PaymentRequest::new(chain_id, transfer).to_string(),
             transaction: self
+                .0
                 .online_async()?
                 .ethereum()
                 .wallet_request(chain_id, transfer),
@@ -162,49 +110,24 @@ impl Node {
 
     /// The link that a wallet pays this account with, on any network.
     #[must_use]
-    pub fn receive_uri(&self) -> String {
-        format!("ethereum:{}", self.account())
-    }
-
-    /// The account's balances on all networks, or on the one given by name or endpoint.
-    ///
-    /// # Errors
-    /// [`PayError`]. A network that fails has its error in the result.
-    pub fn wallet(&self, chain: Option<&str>, rpc: Option<&str>) -> Result<Wallet, PayError> {
-        block_on(self.payments().wallet(chain, rpc))
-    }
-
-    /// Checks pending payments and unconfirmed tips now: on all networks, or through one endpoint.
-    /// No endpoint is called unless there is something to check.
-    ///
-    /// # Errors
-    /// [`PayError`]. If a network fails, its payments stay as they are.
-    pub fn sync_payments(&self, rpc: Option<&str>) -> Result<(), PayError> {
-        block_on(self.payments().sync(rpc))
-    }
-
-    /// Changes a network, or adds one.
-    ///
-    /// # Errors
-    /// [`ChainsError`]; nothing is changed then.
-    pub fn edit_chain(&self, name: &str, edit: &ChainEdit) -> Result<(), ChainsError> {
-        block_on(self.payments().edit_chain(name, edit))
+    pub fn receive_uri(self) -> String {
+        format!("ethereum:{}", self.0.account())
     }
 
     /// Removes a network.
     ///
     /// # Errors
     /// [`ChainsError`].
-    pub fn remove_chain(&self, name: &str) -> Result<(), ChainsError> {
-        chains::remove(self.home(), name)
+    pub fn remove_chain(self, name: &str) -> Result<(), ChainsError> {
+        chains::remove(self.0.home(), name)
     }
 
     /// Restores the built-in networks.
     ///
     /// # Errors
     /// [`ChainsError`].
-    pub fn reset_chains(&self) -> Result<(), ChainsError> {
-        chains::reset(self.home())
+    pub fn reset_chains(self) -> Result<(), ChainsError> {
+        chains::reset(self.0.home())
     }
 }
 

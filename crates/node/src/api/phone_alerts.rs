@@ -19,20 +19,31 @@ const MAX_UNREAD: usize = 2_000;
 /// The setting with the last count of unread items, so that a restart neither repeats nor skips an alert.
 pub(crate) const UNREAD: &str = "alerts.unread";
 
+#[derive(Clone, Copy, Debug)]
+pub struct Alerts<'n>(&'n Node);
+
 impl Node {
+    /// Alerts on the user's phone.
+    #[must_use]
+    pub fn alerts(&self) -> Alerts<'_> {
+        Alerts(self)
+    }
+}
+
+impl Alerts<'_> {
     /// The state of phone alerts.
     ///
     /// # Errors
     /// [`HostError`] if the store cannot be read.
-    pub fn phone_alerts(&self) -> Result<AlertsView, HostError> {
-        let reader = self.home().store().read()?;
+    pub fn status(self) -> Result<AlertsView, HostError> {
+        let reader = self.0.home().store().read()?;
         let topic: Option<String> = reader.setting(TOPIC)?;
         let browsers = Vec::from_iter(web_push::all(reader.private()?)?.iter().map(web_push::view));
         let enabled = topic.is_some() || !browsers.is_empty();
         Ok(AlertsView {
             enabled,
             browsers,
-            push_key: web_push::public_key(self.home()),
+            push_key: web_push::public_key(self.0.home()),
             mirror_problem: client::hosts(&reader)?
                 .into_iter()
                 .find_map(|host| host.response.alert_problem)
@@ -46,11 +57,11 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError::Topic`].
-    pub fn set_phone_alerts(&self, topic: Option<&str>) -> Result<(), HostError> {
-        self.require_mirror(false)?;
+    pub fn set(self, topic: Option<&str>) -> Result<(), HostError> {
+        self.0.require_mirror(false)?;
         let topic = topic.map(parse_topic).transpose()?;
         let unread = self.count_unread()?;
-        self.home().write(|writer| {
+        self.0.home().write(|writer| {
             match topic {
                 Some(url) => writer.put_setting(TOPIC, &url.as_str())?,
                 None => [TOPIC, BROWSERS]
@@ -60,14 +71,14 @@ impl Node {
             writer.put_setting(UNREAD, &unread)?;
             Ok::<_, HostError>(writer.remove_setting(PROBLEM)?)
         })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(())
     }
 
     /// Also sends alerts to a browser, given the JSON of its `PushSubscription`. A fifth replaces the oldest.
-    pub fn add_push_subscription(&self, json: &str) -> Result<(), HostError> {
-        self.require_mirror(false)?;
-        let new = web_push::parse(self.home(), json)?;
+    pub fn add_push_subscription(self, json: &str) -> Result<(), HostError> {
+        self.0.require_mirror(false)?;
+        let new = web_push::parse(self.0.home(), json)?;
         self.change_subscriptions(|all| {
             all.retain(|one| one.endpoint != new.endpoint);
             all.insert(0, new);
@@ -76,8 +87,8 @@ impl Node {
     }
 
     /// Stops the alerts to the browser with an ID.
-    pub fn remove_push_subscription(&self, id: &str) -> Result<(), HostError> {
-        if self.phone_alerts()?.browsers.iter().all(|one| one.id != id) {
+    pub fn remove_push_subscription(self, id: &str) -> Result<(), HostError> {
+        if self.status()?.browsers.iter().all(|one| one.id != id) {
             return Err(HostError::Other(
                 "no such browser: `ourspace phone alerts` lists them".to_owned(),
             ));
@@ -86,18 +97,18 @@ impl Node {
     }
 
     fn change_subscriptions(
-        &self,
+        self,
         change: impl FnOnce(&mut Vec<Subscription>),
     ) -> Result<(), HostError> {
         let unread = self.count_unread()?;
-        self.home().write(|writer| {
+        self.0.home().write(|writer| {
             let mut all = web_push::all(writer.private())?;
             change(&mut all);
             writer.put_setting(BROWSERS, &all)?;
             writer.put_setting(UNREAD, &unread)?;
             Ok::<_, HostError>(writer.remove_setting(PROBLEM)?)
         })?;
-        self.daemon().wake(Wake::Changed);
+        self.0.daemon().wake(Wake::Changed);
         Ok(())
     }
 
@@ -105,12 +116,12 @@ impl Node {
     ///
     /// # Errors
     /// [`HostError::Alert`], [`HostError::NotRunning`].
-    pub fn send_phone_alert(&self) -> Result<(), HostError> {
+    pub fn send_test(self) -> Result<(), HostError> {
         let all = self.alert_destinations()?;
         all.first()
             .ok_or_else(|| HostError::Alert("no topic is set".to_owned()))?;
         // A node that is not running is no fault of the destination's.
-        self.daemon().host_call(HostCall::Addresses)?;
+        self.0.daemon().host_call(HostCall::Addresses)?;
         let problem = self.record_alerts(
             all.iter()
                 .map(|one| self.send_alert(one, &Subject::Unknown, true))
@@ -119,8 +130,8 @@ impl Node {
         problem.map_or(Ok(()), |cause| Err(HostError::Alert(cause)))
     }
 
-    pub(crate) fn alert_destinations(&self) -> Result<Vec<Destination>, HostError> {
-        let reader = self.home().store().read()?;
+    pub(crate) fn alert_destinations(self) -> Result<Vec<Destination>, HostError> {
+        let reader = self.0.home().store().read()?;
         Ok(Destination::all(
             reader.setting(TOPIC)?,
             web_push::all(reader.private()?)?,
@@ -129,26 +140,28 @@ impl Node {
 
     /// With `private`, the server may be on a private network.
     pub(crate) fn send_alert(
-        &self,
+        self,
         to: &Destination,
         subject: &Subject,
         private: bool,
     ) -> Result<(), Failure> {
         let Destination::Browser(browser) = to else {
-            let problem: Option<String> = self.host_call(HostCall::Alert {
+            let problem: Option<String> = self.0.host_call(HostCall::Alert {
                 url: parse_topic(to.url())?.into(),
                 private,
             })?;
             return problem.map_or(Ok(()), |cause| Err(cause.into()));
         };
-        let request = web_push::request(browser, subject, private, self.now())?;
-        let response = self.host_call::<Result<PushResponse, String>>(request)??;
+        let request = web_push::request(browser, subject, private, self.0.now())?;
+        let response = self
+            .0
+            .host_call::<Result<PushResponse, String>>(request)??;
         Failure::of_push(&response, browser).map_or(Ok(()), Err)
     }
 
     /// Removes the subscriptions that have ended, and stores and returns the cause of the last failure.
     pub(crate) fn record_alerts(
-        &self,
+        self,
         outcomes: Vec<Result<(), Failure>>,
     ) -> Result<Option<String>, HostError> {
         let mut problem = None;
@@ -158,15 +171,16 @@ impl Node {
             }
             problem = Some(cause);
         }
-        if problem != self.phone_alerts()?.problem {
-            self.home()
+        if problem != self.status()?.problem {
+            self.0
+                .home()
                 .write(|writer| Ok::<_, HostError>(writer.put_setting(PROBLEM, &problem)?))?;
         }
         Ok(problem)
     }
 
-    pub(crate) fn count_unread(&self) -> Result<u64, HostError> {
-        let snapshot = self.snapshot()?;
+    pub(crate) fn count_unread(self) -> Result<u64, HostError> {
+        let snapshot = self.0.snapshot()?;
         let private = snapshot.reader.private()?;
         let mut count = snapshot.unread_count(MAX_UNREAD)? as u64;
         for peer in private.unread_conversations()? {

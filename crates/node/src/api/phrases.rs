@@ -10,41 +10,54 @@ use crate::{
     home::HomeError,
 };
 
-/// Methods fail with a [`HomeError`].
+#[derive(Clone, Copy, Debug)]
+pub struct PendingPhrases<'n>(&'n Node);
+
 impl Node {
+    /// The recovery and successor phrases, until they are written down.
+    #[must_use]
+    pub fn phrases(&self) -> PendingPhrases<'_> {
+        PendingPhrases(self)
+    }
+}
+
+/// Methods fail with a [`HomeError`].
+impl PendingPhrases<'_> {
     /// Whether the user has yet to write down their phrases. No receive code is shown until then.
-    pub fn has_pending_phrases(&self) -> Result<bool, HomeError> {
+    pub fn are_pending(self) -> Result<bool, HomeError> {
         Ok(phrases::are_pending(
-            &self.home().store().read()?,
-            self.account(),
+            &self.0.home().store().read()?,
+            self.0.account(),
         )?)
     }
 
     /// Those phrases.
-    pub fn pending_phrases(&self, key: &SecretKey) -> Result<Option<Phrases>, HomeError> {
-        let [own, successor] = phrases::open(&self.home().store().read()?, key)?;
+    pub fn pending(self, key: &SecretKey) -> Result<Option<Phrases>, HomeError> {
+        let [own, successor] = phrases::open(&self.0.home().store().read()?, key)?;
         Ok(own.zip(successor).map(Phrases::from))
     }
 
-    /// Saves the phrases one at a time.
-    #[must_use]
-    pub fn phrase_steps(&self) -> PhraseSteps<'_> {
-        PhraseSteps(self)
-    }
-
     /// Erases them, once the user has shown that they are written down.
-    pub fn confirm_phrases(&self) -> Result<(), HomeError> {
-        phrases::erase(self.home(), self.account())?;
+    pub fn confirm(self) -> Result<(), HomeError> {
+        phrases::erase(self.0.home(), self.0.account())?;
         self.erase_unprotected_key()
     }
 
     /// In the browser app, where no password protects the account key, erases it once the phrases are written down.
-    pub fn erase_unprotected_key(&self) -> Result<(), HomeError> {
-        let path = self.home().keystore_path();
-        if IN_BROWSER && path.exists() && !self.has_pending_phrases()? {
+    pub fn erase_unprotected_key(self) -> Result<(), HomeError> {
+        let path = self.0.home().keystore_path();
+        if IN_BROWSER && path.exists() && !self.are_pending()? {
             wipe_after(&path, || std::fs::remove_file(&path)).map_err(StoreError::Input)?;
         }
         Ok(())
+    }
+}
+
+impl Node {
+    /// Saves the phrases one at a time.
+    #[must_use]
+    pub fn phrase_steps(&self) -> PhraseSteps<'_> {
+        PhraseSteps(self)
     }
 }
 
@@ -73,10 +86,10 @@ impl PhraseSteps<'_> {
         {
             return Ok(false);
         }
-        match self.0.has_pending_phrases()? {
+        match self.0.phrases().are_pending()? {
             true => phrases::erase_recovery_phrase(self.0.home(), key)?,
             false => phrases::erase(self.0.home(), self.0.account())?,
         }
-        self.0.erase_unprotected_key().map(|()| true)
+        self.0.phrases().erase_unprotected_key().map(|()| true)
     }
 }

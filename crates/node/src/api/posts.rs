@@ -95,7 +95,7 @@ impl Node {
 
     /// Adds the accounts that a text mentions by name.
     pub(super) fn add_mentions(&self, text: &str, mentions: &mut Vec<Account>) {
-        for account in self.mentioned_by_name(text) {
+        for account in self.names().mentioned_by_name(text) {
             if !mentions.contains(&account) {
                 mentions.push(account);
             }
@@ -166,9 +166,10 @@ impl Node {
         }
         if let Some(text) = &edit.text {
             let old = self.home().store().read()?.item(self.account(), id)?;
-            options.old_mentions =
-                self.mentioned_by_name(&old.map(|old| old.text).unwrap_or_default());
-            options.new_mentions = self.mentioned_by_name(text);
+            options.old_mentions = self
+                .names()
+                .mentioned_by_name(&old.map(|old| old.text).unwrap_or_default());
+            options.new_mentions = self.names().mentioned_by_name(text);
         }
         self.published(compose::edit(self.home(), self.now(), id, edit, &options))
     }
@@ -201,7 +202,7 @@ impl Node {
             own.push(id);
         }
         crate::people::events::guests::forget(self.home(), &own)?;
-        self.decrypt()?;
+        self.friends().decrypt()?;
         Ok(published)
     }
 

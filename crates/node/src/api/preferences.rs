@@ -213,9 +213,9 @@ impl Node {
                 .and_then(|until| until.parse::<Millis>().ok())
                 .map(|until| until.min(MAX_MILLIS));
             return Ok(if value.is_some() {
-                self.mute(&muted, until)
+                self.moderation().mute(&muted, until)
             } else {
-                self.unmute(&muted)
+                self.moderation().unmute(&muted)
             }?);
         }
         let options =
@@ -249,8 +249,10 @@ impl Node {
                 self.daemon().wake(Wake::Changed);
                 self.daemon().find(account, Vec::new());
             }
-            ("block", Some(account)) if value.is_some() => self.block(Purge::Account(account))?,
-            ("block", Some(account)) => self.unblock(Purge::Account(account))?,
+            ("block", Some(account)) if value.is_some() => {
+                self.moderation().block(Purge::Account(account))?
+            }
+            ("block", Some(account)) => self.moderation().unblock(Purge::Account(account))?,
             ("removed-contact", Some(account)) => store.write(|writer| {
                 let private = writer.private();
                 let peer = Peer::Account(account);

@@ -3,6 +3,7 @@
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_wallet::{Mnemonic, SecretKey};
 
+use super::access::Devices;
 use super::{Node, Snapshot, Wake};
 use crate::{
     account::devices::{self, DevicesError},
@@ -22,33 +23,48 @@ use crate::{
     },
 };
 
-/// Each method fails with the error that it returns, and changes nothing then.
+#[derive(Clone, Copy, Debug)]
+pub struct Recovery<'n>(&'n Node);
+
 impl Node {
+    /// Moves, guardians, the vault, automatic backups and repairs.
+    #[must_use]
+    pub fn recovery(&self) -> Recovery<'_> {
+        Recovery(self)
+    }
+}
+
+/// Each method fails with the error that it returns, and changes nothing then.
+impl Recovery<'_> {
     /// Confirms the successor of `old`, which gets the friendship, the groups and the conversation.
     /// `to` chooses among several claims. Returns the successor.
-    pub fn accept_move(&self, old: Account, to: Option<Account>) -> Result<Account, MoveError> {
-        let new = self.notified(moves::accept(self.home(), self.now(), old, to))?;
-        self.daemon().find(new, Vec::new());
+    pub fn accept_move(self, old: Account, to: Option<Account>) -> Result<Account, MoveError> {
+        let new = self
+            .0
+            .notified(moves::accept(self.0.home(), self.0.now(), old, to))?;
+        self.0.daemon().find(new, Vec::new());
         Ok(new)
     }
 
     /// Rejects a move, and ends the follow that it began. Only with `trust` do friends-only posts and
     /// messages go to the old account again.
-    pub fn undo_move(&self, old: Account, trust: bool) -> Result<(), MoveError> {
-        self.notified(moves::undo(self.home(), self.now(), old, trust))?;
-        self.daemon().find(old, Vec::new());
+    pub fn undo_move(self, old: Account, trust: bool) -> Result<(), MoveError> {
+        self.0
+            .notified(moves::undo(self.0.home(), self.0.now(), old, trust))?;
+        self.0.daemon().find(old, Vec::new());
         Ok(())
     }
 
     /// Republishes what the account that this one continues wrote until a time, by default until the
     /// recovery or the first sign of a thief. The daemon does that by itself.
-    pub fn import_old_account(&self, until: Option<Millis>) -> Result<Inherited, MoveError> {
-        self.notified(inherit::import(self.home(), self.now(), until))
+    pub fn import_old_account(self, until: Option<Millis>) -> Result<Inherited, MoveError> {
+        self.0
+            .notified(inherit::import(self.0.home(), self.0.now(), until))
     }
 
     /// Confirms the moves whose successors are among these accounts.
-    pub(super) fn accept_moves_to(&self, accounts: &[Account]) -> Result<(), FriendError> {
-        let moves = self.snapshot()?.moves()?.into_iter();
+    pub(super) fn accept_moves_to(self, accounts: &[Account]) -> Result<(), FriendError> {
+        let moves = self.0.snapshot()?.moves()?.into_iter();
         let old = moves.filter(|one| {
             one.unconfirmed && one.successor.is_some_and(|new| accounts.contains(&new))
         });
@@ -57,11 +73,8 @@ impl Node {
     }
 
     /// Confirms the moves from or to these accounts, and returns the accounts with their successors in place.
-    pub(super) fn accept_moves_of(
-        &self,
-        accounts: &[Account],
-    ) -> Result<Vec<Account>, FriendError> {
-        let moves = self.snapshot()?.moves()?;
+    pub(super) fn accept_moves_of(self, accounts: &[Account]) -> Result<Vec<Account>, FriendError> {
+        let moves = self.0.snapshot()?.moves()?;
         let accept = |&account: &Account| match moves.iter().find(|one| {
             one.unconfirmed && (one.account == account || one.successor == Some(account))
         }) {
@@ -73,15 +86,10 @@ impl Node {
         accounts.iter().map(accept).collect()
     }
 
-    /// Approves one of the user's other devices, so that it gets their messages, or objects to it.
-    pub fn approve_device(&self, device: Account, approved: bool) -> Result<(), DevicesError> {
-        self.notified(devices::set_approval(self.home(), device, approved))
-    }
-
     /// Turns the vault on or off. Turning it on needs the account key, unless it was unlocked here since
     /// the last revocation or another device has turned the vault on.
-    pub fn set_vault(&self, on: bool, key: Option<&SecretKey>) -> Result<(), FriendError> {
-        let changed = session::run(self.home(), self.now(), None, |session| {
+    pub fn set_vault(self, on: bool, key: Option<&SecretKey>) -> Result<(), FriendError> {
+        let changed = session::run(self.0.home(), self.0.now(), None, |session| {
             if let Some(key) = key.filter(|key| key.address() == session.own) {
                 vault::unlock(
                     session.writer,
@@ -93,23 +101,23 @@ impl Node {
         });
         if !on
             && changed.is_ok()
-            && let Err(error) = self.hosts().delete_backups()
+            && let Err(error) = self.0.hosts().delete_backups()
         {
             tracing::warn!(%error, "could not have your mirrors delete your backups");
         }
-        self.changed(changed.map(drop))
+        self.0.friends().changed(changed.map(drop))
     }
 
     /// Splits the successor phrase among friends, of whom `threshold` can recover the account.
     pub fn set_guardians(
-        &self,
+        self,
         guardians: &[Account],
         threshold: u8,
         phrase: &Mnemonic,
     ) -> Result<(), GuardianError> {
-        self.notified(guardians::set(
-            self.home(),
-            self.now(),
+        self.0.notified(guardians::set(
+            self.0.home(),
+            self.0.now(),
             guardians,
             threshold,
             phrase,
@@ -118,56 +126,66 @@ impl Node {
 
     /// Tells a friend that the user is releasing their share. It is returned by a call after 48 hours,
     /// or at once if the user has met them `in_person`.
-    pub fn release_share(
-        &self,
-        friend: Account,
-        in_person: bool,
-    ) -> Result<Release, GuardianError> {
-        let release = guardians::release(self.home(), self.now(), friend, in_person)?;
+    pub fn release_share(self, friend: Account, in_person: bool) -> Result<Release, GuardianError> {
+        let release = guardians::release(self.0.home(), self.0.now(), friend, in_person)?;
         // The note stays queued if it cannot be published now.
-        manage::change(self.home(), self.now(), |_| Ok(())).unwrap_or(());
-        self.notified(Ok(release))
+        manage::change(self.0.home(), self.0.now(), |_| Ok(())).unwrap_or(());
+        self.0.notified(Ok(release))
     }
 
     /// Cancels such a release.
-    pub fn cancel_release(&self, friend: Account) -> Result<(), GuardianError> {
-        self.notified(guardians::cancel_release(self.home(), friend))
+    pub fn cancel_release(self, friend: Account) -> Result<(), GuardianError> {
+        self.0
+            .notified(guardians::cancel_release(self.0.home(), friend))
     }
 
     /// Makes a backup now, and one a day while the node runs.
     pub fn schedule_backups(
-        &self,
+        self,
         options: ScheduleOptions,
         password: &str,
     ) -> Result<(), ScheduleError> {
-        automatic::turn_on(self.home(), options, password, self.now())
+        automatic::turn_on(self.0.home(), options, password, self.0.now())
     }
 
     /// Stops automatic backups. The existing ones stay.
-    pub fn stop_backups(&self) -> Result<(), ScheduleError> {
-        automatic::turn_off(self.home())
+    pub fn stop_backups(self) -> Result<(), ScheduleError> {
+        automatic::turn_off(self.0.home())
     }
 
     /// Checks every stored file and has the damaged ones fetched again, adding to a report. For a
     /// damaged database see [`repair::rebuild`].
-    pub fn repair_files(&self, mut report: Repaired) -> Result<Repaired, RepairError> {
-        repair::files(self.home(), &mut report)?;
-        self.daemon().wake(Wake::Resync);
+    pub fn repair_files(self, mut report: Repaired) -> Result<Repaired, RepairError> {
+        repair::files(self.0.home(), &mut report)?;
+        self.0.daemon().wake(Wake::Resync);
         Ok(report)
+    }
+}
+
+/// Each method fails with the error that it returns, and changes nothing then.
+impl Devices<'_> {
+    /// Approves one of the user's other devices, so that it gets their messages, or objects to it.
+    pub fn approve(self, device: Account, approved: bool) -> Result<(), DevicesError> {
+        self.0
+            .notified(devices::set_approval(self.0.home(), device, approved))
     }
 
     /// Corrects the dates of what this device signed while its clock was ahead. The clock must be right
     /// now. Returns whether there were any.
-    pub fn repair_clock(&self, key: Option<&SecretKey>) -> Result<bool, FriendError> {
-        self.notified(redate::run(self.home(), self.now(), key))
+    pub fn repair_clock(self, key: Option<&SecretKey>) -> Result<bool, FriendError> {
+        self.0
+            .notified(redate::run(self.0.home(), self.0.now(), key))
     }
 
     /// Whether [`repair_clock`](Self::repair_clock) needs the account key that is stored here, because
     /// a device was authorized or revoked while the clock was ahead.
-    pub fn clock_repair_needs_password(&self) -> Result<bool, FriendError> {
-        Ok(self.has_password() && redate::needs_account_key(self.home(), self.now())?)
+    pub fn clock_repair_needs_password(self) -> Result<bool, FriendError> {
+        Ok(self.0.access().has_password()
+            && redate::needs_account_key(self.0.home(), self.0.now())?)
     }
+}
 
+impl Node {
     pub(crate) fn notified<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
         result.inspect(|_| {
             self.daemon().wake(Wake::Changed);

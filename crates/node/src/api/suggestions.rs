@@ -113,10 +113,13 @@ impl Node {
         let (account, peers) = match target {
             FollowTarget::Account(account) => (*account, &[][..]),
             FollowTarget::Invite(link) => (link.account, link.peers()),
-            FollowTarget::Name(name, peers) => {
-                (self.account_of(&Who::Name(name.clone()))?, &peers[..])
+            FollowTarget::Name(name, peers) => (
+                self.names().account_of(&Who::Name(name.clone()))?,
+                &peers[..],
+            ),
+            FollowTarget::Handle(name) => {
+                (self.names().account_of(&Who::Name(name.clone()))?, &[][..])
             }
-            FollowTarget::Handle(name) => (self.account_of(&Who::Name(name.clone()))?, &[][..]),
             FollowTarget::WebFeed(url) => {
                 (self.account_at(url).ok_or(LookError::WebFeed)?, &[][..])
             }

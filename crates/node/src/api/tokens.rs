@@ -176,13 +176,24 @@ impl Token {
     }
 }
 
+#[derive(Clone, Copy, Debug)]
+pub struct Tokens<'n>(&'n Node);
+
 impl Node {
+    /// API tokens.
+    #[must_use]
+    pub fn tokens(&self) -> Tokens<'_> {
+        Tokens(self)
+    }
+}
+
+impl Tokens<'_> {
     /// All tokens.
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn tokens(&self) -> Result<Vec<Token>, HomeError> {
-        let tokens = self.home().store().read()?.setting(TOKENS)?;
+    pub fn all(self) -> Result<Vec<Token>, HomeError> {
+        let tokens = self.0.home().store().read()?.setting(TOKENS)?;
         Ok(tokens.unwrap_or_default())
     }
 
@@ -190,10 +201,10 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn token(&self, secret: &str) -> Result<Option<Token>, HomeError> {
+    pub fn find(self, secret: &str) -> Result<Option<Token>, HomeError> {
         let hash = sha256(secret.as_bytes());
         Ok(self
-            .tokens()?
+            .all()?
             .into_iter()
             .find(|token| token.hash == hash && !token.suspended))
     }
@@ -202,14 +213,15 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn add_token(
-        &self,
+    pub fn add(
+        self,
         name: &str,
         (scope, scopes): (Scope, Scopes),
         secret: &str,
     ) -> Result<(), HomeError> {
-        let token = Token::new(name, scope, scopes, secret, self.now());
+        let token = Token::new(name, scope, scopes, secret, self.0.now());
         Ok(self
+            .0
             .home()
             .store()
             .write(|writer| token.insert(writer).map(drop))?)
@@ -219,16 +231,17 @@ impl Node {
     ///
     /// # Errors
     /// [`AppError`](apps::AppError) for an empty or long name.
-    pub fn create_token(
-        &self,
+    pub fn create(
+        self,
         name: &str,
         (scope, scopes): (Scope, Scopes),
     ) -> Result<TokenView, apps::AppError> {
         let secret = apps::secret()?;
-        let token = Token::new(&apps::name(name)?, scope, scopes, &secret, self.now());
+        let token = Token::new(&apps::name(name)?, scope, scopes, &secret, self.0.now());
         Ok(TokenView {
             token: Some(secret),
             ..self
+                .0
                 .home()
                 .store()
                 .write(|writer| token.insert(writer))?
@@ -240,24 +253,24 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn revoke_token(&self, made: Millis) -> Result<(), HomeError> {
-        self.change_tokens(|tokens| tokens.retain(|token| token.made != made))
+    pub fn revoke(self, made: Millis) -> Result<(), HomeError> {
+        self.change(|tokens| tokens.retain(|token| token.made != made))
     }
 
     /// Enables the suspended token that was created at this time.
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn enable_token(&self, made: Millis) -> Result<(), HomeError> {
-        self.change_tokens(|tokens| {
+    pub fn enable(self, made: Millis) -> Result<(), HomeError> {
+        self.change(|tokens| {
             for token in tokens.iter_mut().filter(|token| token.made == made) {
                 token.suspended = false;
             }
         })
     }
 
-    fn change_tokens(&self, change: impl FnOnce(&mut Vec<Token>)) -> Result<(), HomeError> {
-        Ok(self.home().store().write(|writer| {
+    fn change(self, change: impl FnOnce(&mut Vec<Token>)) -> Result<(), HomeError> {
+        Ok(self.0.home().store().write(|writer| {
             let mut tokens = writer.setting(TOKENS)?.unwrap_or_default();
             change(&mut tokens);
             writer.put_setting(TOKENS, &tokens)

@@ -131,32 +131,44 @@ pub(super) fn own_url(home: &Home, reader: &Reader<'_>) -> Result<Option<String>
     Ok(url.or(Hosted::of(&reader.feed(own)?.profile()?).url))
 }
 
-/// Methods fail with a [`WebsiteError`].
+#[derive(Clone, Copy, Debug)]
+pub struct Site<'n>(&'n Node);
+
 impl Node {
+    /// The user's website.
+    #[must_use]
+    pub fn website(&self) -> Site<'_> {
+        Site(self)
+    }
+}
+
+/// Methods fail with a [`WebsiteError`].
+impl Site<'_> {
     /// Changes the website's settings. From then on, the node's web servers show the website.
-    pub fn change_website(&self, change: WebsiteChange) -> Result<()> {
+    pub fn change(self, change: WebsiteChange) -> Result<()> {
         self.update_website_settings(|settings| settings.apply(change))
     }
 
     fn update_website_settings(
-        &self,
+        self,
         change: impl FnOnce(&mut WebsiteSettings) -> Result<()>,
     ) -> Result<()> {
-        self.publish_with(|home, now| WebsiteSettings::update(home, now, change))
+        self.0
+            .publish_with(|home, now| WebsiteSettings::update(home, now, change))
     }
 
     /// Shows the current version of a reply on the website, or takes it off.
-    pub fn show_on_website(&self, (author, id): PostId, on: bool) -> Result<()> {
+    pub fn show(self, (author, id): PostId, on: bool) -> Result<()> {
         let reply = Target::Item(author, id);
         let mut chosen = WebsiteSettings::default();
         if on {
-            let snapshot = self.snapshot()?;
+            let snapshot = self.0.snapshot()?;
             chosen.replies.extend(
                 snapshot
                     .item(author, id)?
                     .map(|item| (reply.clone(), item.written())),
             );
-            if website::chosen_replies(&snapshot.reader, self.account(), &chosen)?.is_empty() {
+            if website::chosen_replies(&snapshot.reader, self.0.account(), &chosen)?.is_empty() {
                 return Err(WebsiteError::Invalid(
                     "only public replies in your own threads can be shown on your website"
                         .to_owned(),
@@ -175,13 +187,13 @@ impl Node {
     }
 
     /// Writes the website to a folder, and with `keep_updated` again after each change while the node runs.
-    pub fn publish_website(&self, folder: &Path, keep_updated: bool) -> Result<WebsiteReport> {
+    pub fn publish(self, folder: &Path, keep_updated: bool) -> Result<WebsiteReport> {
         if folder.is_relative() {
             return Err(WebsiteError::Invalid(
                 "the folder must be an absolute path".to_owned(),
             ));
         }
-        let report = write::write(self.home(), folder, &mut |_| ControlFlow::Continue(()))?;
+        let report = write::write(self.0.home(), folder, &mut |_| ControlFlow::Continue(()))?;
         if keep_updated {
             self.set_website_folder(Some(folder))?;
         }
@@ -189,21 +201,21 @@ impl Node {
     }
 
     /// Stops updating the folder, and leaves its files.
-    pub fn stop_website(&self) -> Result<()> {
+    pub fn stop(self) -> Result<()> {
         self.set_website_folder(None)
     }
 
-    fn set_website_folder(&self, folder: Option<&Path>) -> Result<()> {
-        WebsiteSettings::update_local(self.home(), |settings| {
+    fn set_website_folder(self, folder: Option<&Path>) -> Result<()> {
+        WebsiteSettings::update_local(self.0.home(), |settings| {
             (settings.folder, settings.problem) = (folder.map(Path::to_owned), None);
         })
     }
 
     /// The website as an anonymous ZIP file beside the data directory.
-    pub fn website_archive(&self) -> Result<File> {
-        let scratch = self.home().path().parent().unwrap_or(Path::new("."));
+    pub fn archive(self) -> Result<File> {
+        let scratch = self.0.home().path().parent().unwrap_or(Path::new("."));
         site::zipped(scratch, |folder| {
-            write::write(self.home(), folder, &mut |_| ControlFlow::Continue(())).map(drop)
+            write::write(self.0.home(), folder, &mut |_| ControlFlow::Continue(())).map(drop)
         })
     }
 }

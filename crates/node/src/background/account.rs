@@ -112,7 +112,7 @@ impl Node {
                 .peer_time()
                 .is_some_and(|peers| peers.abs_diff(now) <= CLOCK_SKEW)
         {
-            self.repair_clock(None)?;
+            self.devices().repair_clock(None)?;
         }
         Ok(())
     }

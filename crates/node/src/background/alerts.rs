@@ -35,12 +35,12 @@ impl Node {
 
     /// Alerts when the number of unread notifications and messages rises. Mutes apply. `None` if alerts are off.
     fn alert_owner(&self, triggers: &mut Triggers) -> Result<Option<Duration>, HostError> {
-        let destinations = self.alert_destinations()?;
+        let destinations = self.alerts().alert_destinations()?;
         triggers.retain(|url, _| destinations.iter().any(|one| one.url() == url));
         if destinations.is_empty() {
             return Ok(None);
         }
-        let unread = self.count_unread()?;
+        let unread = self.alerts().count_unread()?;
         let before = self.home().store().read()?.setting(UNREAD)?.unwrap_or(0);
         if before != unread {
             self.home()
@@ -57,7 +57,7 @@ impl Node {
             let mut pause = Duration::ZERO;
             delay = delay.min(trigger.poll(Instant::now(), || {
                 let subject = self.newest_unread().unwrap_or_default();
-                let outcome = self.send_alert(destination, &subject, true);
+                let outcome = self.alerts().send_alert(destination, &subject, true);
                 let is_sent = outcome.is_ok();
                 pause = outcome.as_ref().err().map_or(pause, |one| one.retry_after);
                 outcomes.push(outcome);
@@ -66,7 +66,7 @@ impl Node {
             trigger.pause(Instant::now() + pause);
         }
         if !outcomes.is_empty() {
-            self.record_alerts(outcomes)?;
+            self.alerts().record_alerts(outcomes)?;
         }
         Ok(Some(delay))
     }

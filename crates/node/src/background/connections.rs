@@ -67,7 +67,7 @@ impl Node {
             .map(|one| self.poll_network(one.network, &mut Schedule::default()))
             .chain(only.is_none().then(|| self.refresh_quiet_follows()))
             .collect();
-        self.foreign_changed();
+        self.connections().foreign_changed();
         results.into_iter().collect()
     }
 
@@ -158,6 +158,7 @@ impl Node {
         let (result, pause) = match job {
             Job::Send(network) => {
                 let result = self
+                    .connections()
                     .signed_in_client(network)
                     .and_then(|mut client| deliver::run(&mut client, || self.now()));
                 self.refresh_clients();
@@ -183,7 +184,7 @@ impl Node {
     }
 
     fn poll_network(&self, network: Network, schedule: &mut Schedule) -> Result<(), ForeignError> {
-        let mut client = self.signed_in_client(network)?;
+        let mut client = self.connections().signed_in_client(network)?;
         let result = self.poll_round(&mut client, schedule);
         schedule.polls += 1;
         if !matches!(result, Err(ForeignError::Offline(_))) {

@@ -143,7 +143,7 @@ impl Node {
             if !is_due {
                 continue;
             }
-            let error = match self.publish_draft_at(id, Some(due)) {
+            let error = match self.articles().publish_draft_at(id, Some(due)) {
                 Ok(_) | Err(ArticleError::Conflict | ArticleError::NotFound) => {
                     self.refresh_clients();
                     continue;

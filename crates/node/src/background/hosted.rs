@@ -52,7 +52,10 @@ impl Node {
             for (queued, destination) in due.flatten().unwrap_or_default() {
                 sending.push(self.run_job(move |node| {
                     // Users must not reach into the operator's network.
-                    let failure = node.send_alert(&destination, &queued.subject, false).err();
+                    let failure = node
+                        .alerts()
+                        .send_alert(&destination, &queued.subject, false)
+                        .err();
                     node.home()
                         .store()
                         .write(|writer| queued.end_attempt(writer, failure.as_ref()))

@@ -134,7 +134,7 @@ impl Node {
         let mut watcher = self.home().changes().watch_store(FRIEND_INTERVAL);
         loop {
             let node = Arc::clone(self);
-            let synced = run_offloaded(async move { node.sync_friends_online().await });
+            let synced = run_offloaded(async move { node.friends().sync_online().await });
             watcher.retry_if(synced.await.is_none());
             tokio::select! {
                 () = watcher.wait() => {}

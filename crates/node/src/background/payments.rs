@@ -53,7 +53,7 @@ impl Node {
             let delay = run_offloaded(Arc::clone(self).check_payments(round)).await;
             watcher.wake_in(delay.unwrap_or_default());
             watcher.wake_in(
-                self.run_job(Self::send_payment_notices)
+                self.run_job(|node| node.payments().send_payment_notices())
                     .await
                     .unwrap_or(SLOW_INTERVAL),
             );

@@ -35,7 +35,7 @@ impl Daemon for Skewed {
 impl User {
     /// Runs one round of the message service.
     pub(crate) fn tick(&self) {
-        self.sync_friends().unwrap();
+        self.friends().sync().unwrap();
         let (messenger, inputs) = Messenger::new();
         messenger.stop();
         let node = Node::new(
@@ -43,7 +43,7 @@ impl User {
             Arc::new(Skewed(0, Some(messenger))),
         )
         .unwrap();
-        node.run_messenger(inputs, None).unwrap();
+        node.messages().run(inputs, None).unwrap();
     }
 
     pub(crate) fn with_clock(&self, offset: i64) -> Node {
@@ -51,7 +51,15 @@ impl User {
     }
 
     pub(crate) fn say(&self, to: Peer, text: &str) -> MessageId {
-        parse_id(&self.send_text(to.into(), text, None, None).unwrap().id).unwrap()
+        parse_id(
+            &self
+                .node
+                .messages()
+                .send_text(to.into(), text, None, None)
+                .unwrap()
+                .id,
+        )
+        .unwrap()
     }
 
     pub(crate) fn messages(&self, with: Peer) -> Vec<MessageView> {
@@ -85,13 +93,16 @@ impl User {
     }
 
     pub(crate) fn change(&self, id: Peer, change: ChatChange) {
-        self.change_chat(id, vec![change]).unwrap();
+        self.chats().change(id, vec![change]).unwrap();
     }
 
     pub(crate) fn set_timer(&self, id: Peer, millis: Millis) {
         let mut change = ConversationChange::default();
         change.timer = Some(millis / 1_000);
-        self.change_conversation(id, &change).unwrap();
+        self.node
+            .messages()
+            .change_conversation(id, &change)
+            .unwrap();
     }
 
     /// Does what the daemon does after a restore, once a mirror is online.
@@ -179,7 +190,7 @@ pub(crate) fn invite(id: Peer, admin: &User, new: &User, others: &[&User]) {
 
 /// A group that the first user owns. The others are added in their order.
 pub(crate) fn create(all: &[&User]) -> Peer {
-    let id = all[0].create_chat("Family", &[]).unwrap().id;
+    let id = all[0].chats().create("Family", &[]).unwrap().id;
     all[1..]
         .iter()
         .for_each(|one| all[0].change(id, ChatChange::Add(vec![one.account()])));

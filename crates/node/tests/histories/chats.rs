@@ -100,7 +100,9 @@ impl World {
 
     pub(super) fn cancel(&self, id: MessageId) {
         self.owner
-            .delete_messages(self.contact(), Some(id))
+            .node
+            .messages()
+            .delete(self.contact(), Some(id))
             .unwrap();
         self.owner.tick();
     }

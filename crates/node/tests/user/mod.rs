@@ -155,11 +155,11 @@ impl User {
     }
 
     pub(crate) fn add(&self, other: &Self, history: bool) {
-        self.add_friends(&[other.account()], history).unwrap();
+        self.friends().add(&[other.account()], history).unwrap();
     }
 
     pub(crate) fn remove(&self, other: &Self) {
-        self.remove_friends(&[other.account()]).unwrap();
+        self.friends().remove(&[other.account()]).unwrap();
     }
 
     /// Takes an account's feed and files from another device, if it follows or owns the account.
@@ -230,7 +230,7 @@ pub(crate) fn sync(all: &[&User]) {
                 to.fetch(from, from.account());
                 deliver(to, requests(from.home(), to.account()));
             }
-            to.sync_friends().unwrap();
+            to.friends().sync().unwrap();
         }
         before == state()
     });

@@ -58,8 +58,8 @@ impl PasswordArgs {
     /// what keeps a thief's commands out is encryption at rest.
     pub(crate) fn confirm(&self, context: &Context) -> Result<(), Failure> {
         let node = context.read_only_node()?;
-        if context.can_ask() && node.has_password() {
-            node.unlock(
+        if context.can_ask() && node.access().has_password() {
+            node.access().unlock(
                 &self.existing(context, "Account password: ")?,
                 Channel::Loopback,
             )?;

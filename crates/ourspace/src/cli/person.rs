@@ -39,7 +39,7 @@ impl Context {
     pub(crate) fn account_of(&self, person: &Person) -> Result<Account, Failure> {
         match person {
             Person::Exact(Who::Account(account)) => Ok(*account),
-            Person::Exact(name) => Ok(self.read_only_node()?.account_of(name)?),
+            Person::Exact(name) => Ok(self.read_only_node()?.names().account_of(name)?),
             Person::DisplayName(name) => {
                 self.account_named(name, Among::Follows, &TargetError::NoAccount)
             }

@@ -18,7 +18,7 @@ pub(super) const ROUTES: &[Route] = &[
         "/phone",
         "Get the state of phone access, and the signed-in browsers.",
         Some("phone"),
-        |asked| Answer::of(&node(asked)?.phone_access()?),
+        |asked| Answer::of(&node(asked)?.access().phone()?),
     ),
     taking(
         route(
@@ -35,7 +35,7 @@ pub(super) const ROUTES: &[Route] = &[
         "/phone/pairings",
         "Create links that sign in one browser. Earlier ones stop working.",
         Some("pairing"),
-        |asked| Answer::of(&node(asked)?.create_pairing()?).map(Answer::made),
+        |asked| Answer::of(&node(asked)?.access().create_pairing()?).map(Answer::made),
     ),
     route(
         "DELETE",
@@ -128,18 +128,21 @@ fn autostart(call: &ApiCall) -> Result<&Autostart, Problem> {
 fn switch(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Switch { lan, tor } = call.object()?;
-    Answer::of(&node.set_phone_access(lan, tor)?)
+    Answer::of(&node.access().set_phone(lan, tor)?)
 }
 
 fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.revoke_login(call.path.get("login").ok_or_else(Problem::absent)?)?;
+    node(call)?
+        .access()
+        .revoke_login(call.path.get("login").ok_or_else(Problem::absent)?)?;
     Ok(Answer::done())
 }
 
 fn change_password(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let PasswordChange { current, new } = call.object()?;
-    node.change_password(&current, &new, call.session.browser.channel)?;
+    node.access()
+        .change_password(&current, &new, call.session.browser.channel)?;
     Ok(Answer::done())
 }
 

@@ -22,7 +22,7 @@ pub(super) const ROUTES: &[Route] = &[
         Some("tokens"),
         |call| {
             Answer::of(&Vec::from_iter(
-                node(call)?.tokens()?.iter().map(Token::view),
+                node(call)?.tokens().all()?.iter().map(Token::view),
             ))
         },
     ),
@@ -48,7 +48,7 @@ pub(super) const ROUTES: &[Route] = &[
         "/apps",
         "Get the state of the Mastodon API.",
         Some("apps"),
-        |call| Answer::of(&node(call)?.mastodon_api()?),
+        |call| Answer::of(&node(call)?.apps().mastodon_api()?),
     ),
     taking(
         route(
@@ -119,7 +119,7 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
         address_book,
         admin,
     } = call.sent()?;
-    Ok(Answer::of(&node.create_token(
+    Ok(Answer::of(&node.tokens().create(
         &name,
         (
             if write { Scope::Write } else { Scope::Read },
@@ -136,10 +136,13 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
     let token = node(call)?
-        .tokens()?
+        .tokens()
+        .all()?
         .into_iter()
         .find(|one| call.path.get("token_id") == Some(&one.view().id));
-    node(call)?.revoke_token(token.ok_or_else(Problem::absent)?.made)?;
+    node(call)?
+        .tokens()
+        .revoke(token.ok_or_else(Problem::absent)?.made)?;
     Ok(Answer::done())
 }
 
@@ -149,12 +152,13 @@ fn switch(call: &ApiCall) -> Result<Answer, Problem> {
         enabled,
         external_url,
     } = call.sent()?;
-    node.set_mastodon_api(enabled, external_url.as_deref())?;
-    Answer::of(&node.settled_mastodon_api()?)
+    node.apps()
+        .set_mastodon_api(enabled, external_url.as_deref())?;
+    Answer::of(&node.apps().settled_mastodon_api()?)
 }
 
 fn answer(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.authorize(
+    node(call)?.apps().authorize(
         call.path.get("user_code").ok_or_else(Problem::absent)?,
         call.object()?,
     )?;

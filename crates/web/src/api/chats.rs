@@ -154,6 +154,7 @@ fn account(call: &ApiCall, who: &str) -> Result<Account, Problem> {
     Ok(call
         .app
         .node
+        .messages()
         .addressee(who)?
         .peer
         .account()
@@ -176,11 +177,11 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
         .iter()
         .map(|who| account(call, who))
         .collect::<Result<_, _>>()?;
-    Ok(Answer::of(&call.app.node.create_chat(&name, &members)?)?.made())
+    Ok(Answer::of(&call.app.node.chats().create(&name, &members)?)?.made())
 }
 
 fn change(call: &ApiCall, change: ChatChange) -> Result<Answer, Problem> {
-    Answer::of(&call.app.node.change_chat(id(call)?, vec![change])?)
+    Answer::of(&call.app.node.chats().change(id(call)?, vec![change])?)
 }
 
 fn update(call: &ApiCall) -> Result<Answer, Problem> {
@@ -199,13 +200,13 @@ fn update(call: &ApiCall) -> Result<Answer, Problem> {
         .into_iter()
         .chain(description.map(ChatChange::Describe))
         .chain(picture.map(ChatChange::Picture));
-    Answer::of(&call.app.node.change_chat(id, changes.collect())?)
+    Answer::of(&call.app.node.chats().change(id, changes.collect())?)
 }
 
 fn follow_members(call: &ApiCall) -> Result<Answer, Problem> {
     let chat = call.snapshot()?.chat(id(call)?)?;
     Answer::of(&PackFollowed {
-        followed: &call.app.node.follow_members(&chat)?,
+        followed: &call.app.node.chats().follow_members(&chat)?,
     })
 }
 

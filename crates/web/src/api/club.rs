@@ -125,7 +125,7 @@ fn set_listed(call: &ApiCall, is_listed: bool) -> Result<Answer, Problem> {
     let node = node(call)?;
     let mirror = call.path.get("mirror").map(String::as_str);
     block_on(node.directory().set_listed(mirror, is_listed))?;
-    Answer::of(&node.hosting()?)
+    Answer::of(&node.hosts().status()?)
 }
 
 fn status(call: &ApiCall) -> Result<Answer, Problem> {

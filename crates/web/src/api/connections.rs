@@ -137,26 +137,33 @@ fn network(call: &ApiCall) -> Result<Network, Problem> {
 }
 
 fn status(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&call.app.node.connections()?)
+    Answer::of(&call.app.node.connections().all()?)
 }
 
 fn connect(call: &ApiCall) -> Result<Answer, Problem> {
-    Ok(match node(call)?.connect(network(call)?, &call.sent()?)? {
-        Some(authorize_url) => Answer::of(&Authorizing {
-            status: call.app.node.connections()?,
-            authorize_url,
-        })?,
-        None => status(call)?.made(),
-    })
+    Ok(
+        match node(call)?
+            .connections()
+            .connect(network(call)?, &call.sent()?)?
+        {
+            Some(authorize_url) => Answer::of(&Authorizing {
+                status: call.app.node.connections().all()?,
+                authorize_url,
+            })?,
+            None => status(call)?.made(),
+        },
+    )
 }
 
 fn link(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.link_connection(network(call)?, call.object::<Change>()?.linked)?;
+    node(call)?
+        .connections()
+        .link(network(call)?, call.object::<Change>()?.linked)?;
     status(call)
 }
 
 fn disconnect(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.disconnect(network(call)?)?;
+    node(call)?.connections().disconnect(network(call)?)?;
     Ok(Answer::done())
 }
 
@@ -166,7 +173,7 @@ fn refresh(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn retry(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.retry_outbox()?;
+    call.app.node.connections().retry_outbox()?;
     Ok(Answer::done())
 }
 

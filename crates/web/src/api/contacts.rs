@@ -156,20 +156,20 @@ fn node(call: &ApiCall) -> Result<&Node, Problem> {
 }
 
 fn identifier(call: &ApiCall, region: Option<Region>) -> Result<Identifier, Problem> {
-    Ok(node(call)?.identifier(
+    Ok(node(call)?.address_book().identifier(
         call.path.get("identifier").map_or("", String::as_str),
         region,
     )?)
 }
 
 fn status(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(call)?.contact_status()?)
+    Answer::of(&node(call)?.address_book().status()?)
 }
 
 fn be_findable(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let sent: Findable = call.object()?;
-    node.be_findable(
+    node.address_book().be_findable(
         &identifier(call, region(sent.region.as_deref())?)?,
         sent.anyone,
     )?;
@@ -177,7 +177,9 @@ fn be_findable(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn withdraw(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.withdraw_identifier(&identifier(call, None)?)?;
+    node(call)?
+        .address_book()
+        .withdraw(&identifier(call, None)?)?;
     Ok(Answer::done())
 }
 
@@ -191,21 +193,27 @@ fn import(call: &ApiCall) -> Result<Answer, Problem> {
     let file = BASE64
         .decode(sent.data.as_bytes())
         .map_err(|_| Problem::unreadable("`data` is not Base64"))?;
-    Answer::of(&node.import_contacts(&file, region(sent.region.as_deref())?)?)
+    Answer::of(
+        &node
+            .address_book()
+            .import(&file, region(sent.region.as_deref())?)?,
+    )
 }
 
 fn delete(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.delete_contacts(None)?;
+    node(call)?.address_book().delete(None)?;
     Ok(Answer::done())
 }
 
 fn remove(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.delete_contacts(Some(&identifier(call, None)?))?;
+    node(call)?
+        .address_book()
+        .delete(Some(&identifier(call, None)?))?;
     Ok(Answer::done())
 }
 
 fn search(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.find_contacts()?;
+    node(call)?.address_book().find_all()?;
     status(call)
 }
 
@@ -217,6 +225,10 @@ fn look_up(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let sent: Lookup = call.object()?;
     Answer::of(
-        &node.find_contact(&node.identifier(&sent.identifier, region(sent.region.as_deref())?)?)?,
+        &node.address_book().find(
+            &node
+                .address_book()
+                .identifier(&sent.identifier, region(sent.region.as_deref())?)?,
+        )?,
     )
 }

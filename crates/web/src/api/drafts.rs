@@ -136,24 +136,33 @@ fn get(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn create(call: &ApiCall) -> Result<Answer, Problem> {
-    Ok(Answer::of(&node(call)?.save_draft(None, None, call.sent()?)?)?.made())
+    Ok(Answer::of(
+        &node(call)?
+            .articles()
+            .save_draft(None, None, call.sent()?)?,
+    )?
+    .made())
 }
 
 fn save(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Saved { revision, content } = call.object()?;
-    Answer::of(&node.save_draft(Some(call.id()?), revision, content)?)
+    Answer::of(
+        &node
+            .articles()
+            .save_draft(Some(call.id()?), revision, content)?,
+    )
 }
 
 fn delete(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.delete_draft(call.id()?)?;
+    node(call)?.articles().delete_draft(call.id()?)?;
     Ok(Answer::done())
 }
 
 fn add_image(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let mut uploads = Vec::new();
-    let name = node.add_draft_image(
+    let name = node.articles().add_draft_image(
         call.id()?,
         call.object::<File>()?.open(node.home(), &mut uploads)?,
     )?;
@@ -168,13 +177,21 @@ fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
         parse_rfc3339(&at)
             .ok_or_else(|| Problem::unreadable("`publish_at` must be an RFC 3339 timestamp"))
     });
-    Answer::of(&node.schedule_draft(call.id()?, at.transpose()?)?)
+    Answer::of(
+        &node
+            .articles()
+            .schedule_draft(call.id()?, at.transpose()?)?,
+    )
 }
 
 fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
-    let warnings = Vec::from_iter(node.catch_up_for_draft(call.id()?)?.map(str::to_owned));
-    let posted = node.publish_draft(call.id()?)?;
+    let warnings = Vec::from_iter(
+        node.articles()
+            .catch_up_for_draft(call.id()?)?
+            .map(str::to_owned),
+    );
+    let posted = node.articles().publish_draft(call.id()?)?;
     let item = call.view(posted.account, posted.id)?;
     Ok(Answer::of(&super::write::Published { item, warnings })?.made())
 }

@@ -49,7 +49,7 @@ pub(super) const ROUTES: &[Route] = &[
             "/feeds/{title}",
             "Create or change a feed: from a rule, or from your own ranking of posts.",
             Some("feed"),
-            |call| Answer::of(&call.app.node.put_feed(name(call), call.sent()?)?),
+            |call| Answer::of(&call.app.node.custom_feeds().put(name(call), call.sent()?)?),
         ),
         "feed_change",
     ),
@@ -57,7 +57,8 @@ pub(super) const ROUTES: &[Route] = &[
         Ok(call
             .app
             .node
-            .delete_feed(name(call))
+            .custom_feeds()
+            .delete(name(call))
             .map(|()| Answer::done())?)
     }),
     taking(
@@ -132,13 +133,14 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         return Err(Problem::absent());
     };
     call.view(account, id)?;
-    Ok(Answer::of(&call.app.node.add_shared_feed((account, id))?)?.made())
+    Ok(Answer::of(&call.app.node.custom_feeds().add_shared((account, id))?)?.made())
 }
 
 fn share(call: &ApiCall) -> Result<Answer, Problem> {
     let posted = call
         .app
         .node
-        .share_feed(name(call), &call.sent::<FeedShare>()?.text)?;
+        .custom_feeds()
+        .share(name(call), &call.sent::<FeedShare>()?.text)?;
     Ok(Answer::of(&call.view(posted.account, posted.id)?)?.made())
 }

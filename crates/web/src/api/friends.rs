@@ -137,8 +137,8 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         false => whom,
     };
     node.invitations().accept_friendship(&whom)?;
-    let account = node.friend_target(&whom.parse()?)?;
-    node.add_friends(&[account], history)?;
+    let account = node.friends().target(&whom.parse()?)?;
+    node.friends().add(&[account], history)?;
     Ok(Answer::of(
         &call
             .snapshot()?
@@ -154,14 +154,14 @@ fn remove(call: &ApiCall) -> Result<Answer, Problem> {
     call.snapshot()?
         .friend_state(account)?
         .ok_or_else(Problem::absent)?;
-    call.app.node.remove_friends(&[account])?;
+    call.app.node.friends().remove(&[account])?;
     Ok(Answer::done())
 }
 
 fn confirm(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
     let Confirmation { accounts } = call.sent()?;
-    call.app.node.confirm_friends(accounts.as_deref())?;
+    call.app.node.friends().confirm(accounts.as_deref())?;
     Ok(Answer::done())
 }
 
@@ -188,12 +188,12 @@ fn edit_group(call: &ApiCall) -> Result<Answer, Problem> {
         history,
         create: true,
     };
-    call.app.node.edit_group(call.group(), &edit)?;
+    call.app.node.friends().edit_group(call.group(), &edit)?;
     audiences(call)
 }
 
 fn delete_group(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
-    call.app.node.delete_group(call.group())?;
+    call.app.node.friends().delete_group(call.group())?;
     Ok(Answer::done())
 }

@@ -269,7 +269,7 @@ impl From<HostError> for Problem {
 }
 
 fn status(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(call)?.hosting()?)
+    Answer::of(&node(call)?.hosts().status()?)
 }
 
 fn add(call: &ApiCall) -> Result<Answer, Problem> {
@@ -298,7 +298,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
 fn change(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Change { contacts } = call.object()?;
-    node.set_host_contacts(
+    node.hosts().set_contacts(
         call.path.get("mirror").ok_or_else(Problem::absent)?,
         contacts,
     )?;
@@ -306,7 +306,9 @@ fn change(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn remove(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.remove_host(call.path.get("mirror").ok_or_else(Problem::absent)?)?;
+    node(call)?
+        .hosts()
+        .remove(call.path.get("mirror").ok_or_else(Problem::absent)?)?;
     Ok(Answer::done())
 }
 
@@ -381,29 +383,32 @@ fn dismiss(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn alerts(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(call)?.phone_alerts()?)
+    Answer::of(&node(call)?.alerts().status()?)
 }
 
 fn set_alerts(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Topic { url } = call.object()?;
-    node.set_phone_alerts(url.as_deref())?;
+    node.alerts().set(url.as_deref())?;
     alerts(call)
 }
 
 fn test_alert(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.send_phone_alert()?;
+    node(call)?.alerts().send_test()?;
     Ok(Answer::done())
 }
 
 fn subscribe(call: &ApiCall) -> Result<Answer, Problem> {
     node(call)?
+        .alerts()
         .add_push_subscription(&serde_json::json!(call.object::<Subscription>()?).to_string())?;
     alerts(call).map(Answer::made)
 }
 
 fn unsubscribe(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.remove_push_subscription(call.path.get("browser").ok_or_else(Problem::absent)?)?;
+    node(call)?
+        .alerts()
+        .remove_push_subscription(call.path.get("browser").ok_or_else(Problem::absent)?)?;
     Ok(Answer::done())
 }
 

@@ -251,7 +251,7 @@ fn claim_mirror(call: &ApiCall) -> Result<Answer, Problem> {
             .resolve(&call.object::<Received>()?.invitation),
     )?;
     block_on(node.invitations().claim_mirror(&link))?;
-    Answer::of(&node.hosting()?)
+    Answer::of(&node.hosts().status()?)
 }
 
 fn replace_mirror(call: &ApiCall) -> Result<Answer, Problem> {

@@ -70,8 +70,12 @@ async fn send(
             .map_err(Problem::refused)?;
         let file = spool(body.into_data_stream(), app.node.home().path(), MAX_FILE).await?;
         let send = move || {
-            app.node
-                .send_file(app.node.addressee(&contact)?, &options.name, file, how)
+            app.node.messages().send_file(
+                app.node.messages().addressee(&contact)?,
+                &options.name,
+                file,
+                how,
+            )
         };
         let message = spawn_blocking(send).await.map_err(Problem::failed)??;
         Ok((StatusCode::CREATED, Json(message)).into_response())
@@ -87,7 +91,7 @@ async fn read(
 ) -> Response {
     let read = spawn_blocking(move || {
         needs_messages(access)?;
-        let peer = app.node.addressee(&contact)?.peer;
+        let peer = app.node.messages().addressee(&contact)?.peer;
         let id = parse_id(&id).ok_or_else(Problem::absent)?;
         Ok(files::of_message(
             app.node.snapshot()?.message_file(peer, id)?,

@@ -276,6 +276,7 @@ impl ApiCall {
         Ok(self
             .app
             .node
+            .messages()
             .addressee(self.path.get("contact").map_or("", String::as_str))?)
     }
 }
@@ -295,7 +296,7 @@ fn contacts(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn add(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.add_contact(call.addressee()?)?;
+    call.app.node.messages().add_contact(call.addressee()?)?;
     get(call)
 }
 
@@ -308,6 +309,7 @@ fn get(call: &ApiCall) -> Result<Answer, Problem> {
 fn configure(call: &ApiCall) -> Result<Answer, Problem> {
     call.app
         .node
+        .messages()
         .change_conversation(call.addressee()?.peer, &call.object()?)?;
     get(call)
 }
@@ -325,12 +327,16 @@ fn apply(call: &ApiCall, change: MessageChange) -> Result<Answer, Problem> {
     let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
     call.app
         .node
-        .change_message(peer, id, change)?
+        .messages()
+        .change(peer, id, change)?
         .map_or(Ok(Answer::done()), |one| Answer::of(&one))
 }
 
 fn remove(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.remove_contact(call.addressee()?.peer)?;
+    call.app
+        .node
+        .messages()
+        .remove_contact(call.addressee()?.peer)?;
     Ok(Answer::done())
 }
 
@@ -358,12 +364,12 @@ fn send(call: &ApiCall) -> Result<Answer, Problem> {
         reply_to,
         album,
     } = call.object()?;
-    Ok(Answer::of(
-        &call
-            .app
-            .node
-            .send_text(to, &text, message_id(reply_to.as_ref())?, album)?,
-    )?
+    Ok(Answer::of(&call.app.node.messages().send_text(
+        to,
+        &text,
+        message_id(reply_to.as_ref())?,
+        album,
+    )?)?
     .made())
 }
 
@@ -372,7 +378,12 @@ fn forward(call: &ApiCall) -> Result<Answer, Problem> {
     let from = call.addressee()?.peer;
     let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
     let Forwarding { to } = call.object()?;
-    Ok(Answer::of(&node.forward_message(from, id, node.addressee(&to)?)?)?.made())
+    Ok(Answer::of(
+        &node
+            .messages()
+            .forward(from, id, node.messages().addressee(&to)?)?,
+    )?
+    .made())
 }
 
 fn events(call: &ApiCall) -> Result<Answer, Problem> {
@@ -392,14 +403,20 @@ fn gallery(call: &ApiCall) -> Result<Answer, Problem> {
 fn delete(call: &ApiCall) -> Result<Answer, Problem> {
     let peer = call.addressee()?.peer;
     let only = message_id(call.path.get("message_id"))?;
-    call.app.node.delete_messages(peer, only)?;
+    call.app.node.messages().delete(peer, only)?;
     Ok(Answer::done())
 }
 
 fn download(call: &ApiCall, is_wanted: bool) -> Result<Answer, Problem> {
     let peer = call.addressee()?.peer;
     let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
-    Answer::of(&call.app.node.download_file(peer, id, is_wanted)?)
+    Answer::of(
+        &call
+            .app
+            .node
+            .messages()
+            .download_file(peer, id, is_wanted)?,
+    )
 }
 
 fn call(asked: &ApiCall) -> Result<Answer, Problem> {
@@ -417,12 +434,15 @@ fn hang_up(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn mark_read(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.mark_messages_read(call.addressee()?.peer)?;
+    call.app.node.messages().mark_read(call.addressee()?.peer)?;
     Ok(Answer::done())
 }
 
 fn typing(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.report_typing(call.addressee()?.peer);
+    call.app
+        .node
+        .messages()
+        .report_typing(call.addressee()?.peer);
     Ok(Answer::done())
 }
 

@@ -22,6 +22,7 @@ fn check(call: &ApiCall) -> Result<Answer, Problem> {
     match call
         .app
         .node
+        .names()
         .check_name(&name.map_err(Problem::unreadable)?, None)
     {
         Ok(check) => Answer::of(&check),

@@ -7,6 +7,7 @@
 use ourspace_node::payments::{
     PayError, PayRequest, Payment, PaymentView, RequestView, Status, chains::Chain,
 };
+use ourspace_platform::task::block_on;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -121,12 +122,12 @@ fn chains(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn balance(call: &ApiCall) -> Result<Answer, Problem> {
     let chain = call.query.get("chain").map(String::as_str);
-    Answer::of(&call.app.node.wallet(chain, None)?)
+    Answer::of(&block_on(call.app.node.payments().wallet(chain, None))?)
 }
 
 fn list(call: &ApiCall) -> Result<Answer, Problem> {
     let limit = call.limit()?;
-    call.app.node.sync_payments(None)?;
+    block_on(call.app.node.payments().sync(None))?;
     Answer::of(&call.snapshot()?.noted_payments(limit)?)
 }
 
@@ -167,10 +168,11 @@ fn prepare(call: &ApiCall) -> Result<Answer, Problem> {
         rpc: None,
         post,
     };
-    let payment = call.app.node.prepare_payment(&request)?;
+    let payment = block_on(call.app.node.payments().prepare(&request))?;
     if notify != Some(false) {
         call.app
             .node
+            .payments()
             .notify_recipient(&payment, &note.unwrap_or_default())?;
     }
     let resumed = payment.progress.status != Status::Prepared;
@@ -186,11 +188,14 @@ fn id(call: &ApiCall) -> &str {
 }
 
 fn get(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&describe(call, &call.app.node.payment(id(call))?)?)
+    Answer::of(&describe(
+        call,
+        &block_on(call.app.node.payments().current(id(call)))?,
+    )?)
 }
 
 fn discard(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.discard_payment(id(call))?;
+    call.app.node.payments().discard(id(call))?;
     Ok(Answer::done())
 }
 
@@ -206,9 +211,12 @@ pub(super) struct Transaction {
 fn attach(call: &ApiCall) -> Result<Answer, Problem> {
     let Transaction { tx_hash, proof } = call.sent()?;
     let hash = tx_hash.parse().map_err(Problem::unreadable)?;
-    call.app
-        .node
-        .attach_transaction(id(call), (hash, false), proof.as_deref())?;
+    block_on(
+        call.app
+            .node
+            .payments()
+            .attach(id(call), hash, false, proof.as_deref()),
+    )?;
     get(call)
 }
 
@@ -216,7 +224,7 @@ fn describe(call: &ApiCall, payment: &Payment) -> Result<PaymentActions, Problem
     let node = &call.app.node;
     // A payment that is signed here is the user's to see, in the app or in the terminal.
     if payment.progress.signed.is_none() {
-        node.acknowledge_payment(payment)?;
+        node.payments().acknowledge(payment)?;
     }
     let is_replaceable = payment.progress.is_replaceable();
     let is_prepared = !is_replaceable && payment.progress.status == Status::Prepared;
@@ -228,7 +236,10 @@ fn describe(call: &ApiCall, payment: &Payment) -> Result<PaymentActions, Problem
         speed_up_path: is_replaceable.then(|| path("/replace/speed-up")),
         confirm_path: is_prepared.then(|| path("")),
         request: is_prepared
-            .then(|| node.wallet_request(payment.chain.id(), payment.transfer()))
+            .then(|| {
+                node.payments()
+                    .wallet_request(payment.chain.id(), payment.transfer())
+            })
             .transpose()?,
     })
 }

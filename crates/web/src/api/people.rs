@@ -120,23 +120,26 @@ pub(super) fn treat(call: &ApiCall) -> Result<Answer, Problem> {
     }
     // Do the step that can be rejected first, so that a rejection changes nothing.
     match wanted.advice {
-        Some(reason) if reason.trim().is_empty() => node.remove_from_block_list(account)?,
+        Some(reason) if reason.trim().is_empty() => {
+            node.moderation().remove_from_block_list(account)?
+        }
         Some(reason) => {
             let title = Locale::wanted(&call.headers).x("advised-title", &account.to_string());
-            node.add_to_block_list(account, title, reason)?;
+            node.moderation()
+                .add_to_block_list(account, title, reason)?;
         }
         None => {}
     }
     match wanted.blocked {
-        Some(true) => node.block(Purge::Account(account))?,
-        Some(false) => node.unblock(Purge::Account(account))?,
+        Some(true) => node.moderation().block(Purge::Account(account))?,
+        Some(false) => node.moderation().unblock(Purge::Account(account))?,
         None => {}
     }
     if let Some(begins) = wanted.subscribed {
-        node.subscribe_to_block_list(account, begins)?;
+        node.moderation().subscribe_to_block_list(account, begins)?;
     }
     if let Some(begins) = wanted.exempt {
-        node.exempt_from_block_lists(account, begins)?;
+        node.moderation().exempt_from_block_lists(account, begins)?;
     }
     Ok(Answer::done())
 }

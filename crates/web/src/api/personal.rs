@@ -159,7 +159,11 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn profile(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
-    Answer::of(&node.named_profile(read::profile_of(node.home(), node.account())?)?)
+    Answer::of(
+        &node
+            .names()
+            .named_profile(read::profile_of(node.home(), node.account())?)?,
+    )
 }
 
 pub(super) fn bookmarks(call: &ApiCall) -> Result<Answer, Problem> {
@@ -213,13 +217,13 @@ pub(super) fn mute(call: &ApiCall) -> Result<Answer, Problem> {
     });
     let muted = target(&form)?;
     let until = until.transpose()?;
-    call.app.node.mute(&muted, until)?;
+    call.app.node.moderation().mute(&muted, until)?;
     Ok(Answer::done())
 }
 
 pub(super) fn unmute(call: &ApiCall) -> Result<Answer, Problem> {
     let muted = target(&call.object()?)?;
-    call.app.node.unmute(&muted)?;
+    call.app.node.moderation().unmute(&muted)?;
     Ok(Answer::done())
 }
 
@@ -232,7 +236,7 @@ pub(super) fn put_list(call: &ApiCall) -> Result<Answer, Problem> {
     let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
     };
-    match call.app.node.change_lists(put)? {
+    match call.app.node.moderation().change_lists(put)? {
         true => Ok(Answer::done()),
         false => Err(Problem::refused(
             "a list needs a name of 1 to 40 characters and at most 100 members, and you can have \
@@ -282,7 +286,9 @@ pub(super) fn health(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn invite(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
-    let invite = node.named_invite(Handle::current().block_on(node.invite()))?;
+    let invite = node
+        .names()
+        .named_invite(Handle::current().block_on(node.invite()))?;
     let url = node
         .snapshot()?
         .web_links(node.account())?

@@ -53,6 +53,8 @@ pub(super) struct Confirmation {
 fn confirm(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Confirmation { device, password } = call.object()?;
-    let key = node.unlock(&password, call.session.browser.channel)?;
+    let key = node
+        .access()
+        .unlock(&password, call.session.browser.channel)?;
     Answer::of(&block_on(node.phone_link().confirm(device, &key))?)
 }

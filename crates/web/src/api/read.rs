@@ -53,6 +53,7 @@ impl ApiCall {
         Ok(self
             .app
             .node
+            .names()
             .account_of(&who.ok_or_else(Problem::absent)?)?)
     }
 
@@ -118,6 +119,7 @@ pub(super) fn item(call: &ApiCall) -> Result<Answer, Problem> {
 pub(super) fn thread(call: &ApiCall) -> Result<Answer, Problem> {
     call.app
         .node
+        .connections()
         .fetch_replies(call.account()?, call.id()?, FOREIGN_WAIT);
     let thread = call.snapshot()?.thread(call.account()?, call.id()?)?;
     Answer::of(&call.snapshot()?.thread_details(&thread)?)
@@ -125,7 +127,11 @@ pub(super) fn thread(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn profile(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
-    Answer::of(&node.named_profile(read::profile_of(node.home(), call.account()?)?)?)
+    Answer::of(
+        &node
+            .names()
+            .named_profile(read::profile_of(node.home(), call.account()?)?)?,
+    )
 }
 
 pub(super) fn items(call: &ApiCall) -> Result<Answer, Problem> {
@@ -151,7 +157,7 @@ pub(super) fn search(call: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&ItemPage {
         items: &items,
         next: next.map(|next| next.0.to_string()),
-        account: call.app.node.searched_account(query, false),
+        account: call.app.node.names().searched_account(query, false),
     })
 }
 

@@ -262,8 +262,8 @@ fn decide(call: &ApiCall) -> Result<Answer, Problem> {
     let old = call.account()?;
     let Decision { action, to } = call.object()?;
     let decided = match action {
-        Action::Accept => node.accept_move(old, to).map(drop),
-        _ => node.undo_move(old, action == Action::Trust),
+        Action::Accept => node.recovery().accept_move(old, to).map(drop),
+        _ => node.recovery().undo_move(old, action == Action::Trust),
     };
     decided.map_err(Problem::refused)?;
     moves(call)
@@ -281,6 +281,7 @@ fn import(call: &ApiCall) -> Result<Answer, Problem> {
         .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
     Answer::of(
         &node
+            .recovery()
             .import_old_account(until.transpose()?)
             .map_err(Problem::refused)?,
     )
@@ -289,7 +290,8 @@ fn import(call: &ApiCall) -> Result<Answer, Problem> {
 fn approve(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Approval { approved } = call.object()?;
-    node.approve_device(call.account()?, approved)
+    node.devices()
+        .approve(call.account()?, approved)
         .map_err(Problem::refused)?;
     Answer::of(&devices::list(node.home(), node.now()).map_err(Problem::failed)?)
 }
@@ -303,8 +305,12 @@ fn vault(call: &ApiCall) -> Result<Answer, Problem> {
 fn set_vault(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let VaultSwitch { enabled, password } = call.object()?;
-    let key = password.map(|password| node.unlock(&password, call.session.browser.channel));
-    node.set_vault(enabled, key.transpose()?.as_ref())?;
+    let key = password.map(|password| {
+        node.access()
+            .unlock(&password, call.session.browser.channel)
+    });
+    node.recovery()
+        .set_vault(enabled, key.transpose()?.as_ref())?;
     vault(call)
 }
 
@@ -317,7 +323,8 @@ fn set_guardians(call: &ApiCall) -> Result<Answer, Problem> {
     let choice: Choice = call.object()?;
     let phrase = Mnemonic::parse(&choice.phrase)
         .map_err(|_| Problem::refused("invalid successor phrase"))?;
-    node.set_guardians(&choice.guardians, choice.threshold, &phrase)
+    node.recovery()
+        .set_guardians(&choice.guardians, choice.threshold, &phrase)
         .map_err(Problem::refused)?;
     guardians(call)
 }
@@ -327,6 +334,7 @@ fn release(call: &ApiCall) -> Result<Answer, Problem> {
     let Release { in_person } = call.sent()?;
     Answer::of(
         &node
+            .recovery()
             .release_share(call.account()?, in_person)
             .map_err(Problem::refused)?,
     )
@@ -334,6 +342,7 @@ fn release(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn cancel_release(call: &ApiCall) -> Result<Answer, Problem> {
     node(call)?
+        .recovery()
         .cancel_release(call.account()?)
         .map_err(Problem::refused)?;
     Ok(Answer::done())
@@ -358,16 +367,21 @@ fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
             "choose the backup folder on the computer that runs OurSpace",
         ));
     }
-    if node.has_password() {
-        node.unlock(&password, call.session.browser.channel)?;
+    if node.access().has_password() {
+        node.access()
+            .unlock(&password, call.session.browser.channel)?;
     }
-    node.schedule_backups(options, &password)
+    node.recovery()
+        .schedule_backups(options, &password)
         .map_err(Problem::refused)?;
     backups(call)
 }
 
 fn stop_backups(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.stop_backups().map_err(Problem::failed)?;
+    node(call)?
+        .recovery()
+        .stop_backups()
+        .map_err(Problem::failed)?;
     Ok(Answer::done())
 }
 
@@ -375,17 +389,21 @@ fn repair(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let RepairOptions { clock, password } = call.sent()?;
     let key = password
-        .map(|password| node.unlock(&password, call.session.browser.channel))
+        .map(|password| {
+            node.access()
+                .unlock(&password, call.session.browser.channel)
+        })
         .transpose()?;
     let mut report = node
+        .recovery()
         .repair_files(Repaired::default())
         .map_err(Problem::failed)?;
-    report.redated = clock && node.repair_clock(key.as_ref())?;
+    report.redated = clock && node.devices().repair_clock(key.as_ref())?;
     Answer::of(&report)
 }
 
 fn phrases(call: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&PhraseStatus {
-        pending: call.app.node.has_pending_phrases()?,
+        pending: call.app.node.phrases().are_pending()?,
     })
 }

@@ -17,7 +17,8 @@ use crate::{auth::Session, state::AppState};
 /// The token in an `Authorization` header.
 fn find(app: &AppState, header: &str) -> Result<Option<Token>, HomeError> {
     app.node
-        .token(header.strip_prefix("Bearer ").unwrap_or_default())
+        .tokens()
+        .find(header.strip_prefix("Bearer ").unwrap_or_default())
 }
 
 /// Whether the token of an open stream, or without one its browser's login, is still valid.

@@ -96,23 +96,28 @@ fn get(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn change(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.change_website(call.sent()?)?;
+    call.app.node.website().change(call.sent()?)?;
     get(call)
 }
 
 fn publish(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(call)?.publish_website(&call.object::<Folder>()?.folder, true)?)
+    Answer::of(
+        &node(call)?
+            .website()
+            .publish(&call.object::<Folder>()?.folder, true)?,
+    )
 }
 
 fn stop(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.stop_website()?;
+    node(call)?.website().stop()?;
     Ok(Answer::done())
 }
 
 fn reply<const ON: bool>(call: &ApiCall) -> Result<Answer, Problem> {
     call.app
         .node
-        .show_on_website((call.account()?, call.id()?), ON)?;
+        .website()
+        .show((call.account()?, call.id()?), ON)?;
     Ok(Answer::done())
 }
 

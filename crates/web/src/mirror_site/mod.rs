@@ -111,7 +111,7 @@ impl MirrorSite {
                 return Ok(reply::form(StatusCode::OK, page));
             }
             // A browser keeps the fragment, with the link's secret, across a redirect.
-            "join" => match self.node.browser_app() {
+            "join" => match self.node.mirror().browser_app() {
                 Some(app) => return Ok(reply::redirect(&format!("{app}?mirror={}", self.host))),
                 None => mirror::join(words, self.sites.downloads()),
             },

@@ -150,18 +150,22 @@ fn on_account(
     account: Account,
 ) -> Result<(), PageError> {
     match what {
-        "mute" => node.mute(&Muted::Account(account), until(node.now(), days))?,
+        "mute" => node
+            .moderation()
+            .mute(&Muted::Account(account), until(node.now(), days))?,
         "unmute" => {
-            node.unmute(&Muted::Account(account))?;
-            node.remove_from_block_list(account)?;
+            node.moderation().unmute(&Muted::Account(account))?;
+            node.moderation().remove_from_block_list(account)?;
         }
         "hide-reposts" | "show-reposts" => node.hide_reposts(account, what == "hide-reposts")?,
-        "block" => node.block(Purge::Account(account))?,
-        "unblock" => node.unblock(Purge::Account(account))?,
-        "subscribe" | "unsubscribe" => {
-            node.subscribe_to_block_list(account, what == "subscribe")?
-        }
-        _ => node.exempt_from_block_lists(account, what == "show-anyway")?,
+        "block" => node.moderation().block(Purge::Account(account))?,
+        "unblock" => node.moderation().unblock(Purge::Account(account))?,
+        "subscribe" | "unsubscribe" => node
+            .moderation()
+            .subscribe_to_block_list(account, what == "subscribe")?,
+        _ => node
+            .moderation()
+            .exempt_from_block_lists(account, what == "show-anyway")?,
     }
     Ok(())
 }
@@ -186,13 +190,13 @@ fn on_post(
         "answer" => node.answer_event((account, id), sent.answer.ok_or_else(PageError::absent)?)?,
         "pin" | "unpin" => node.pin(id, what == "pin")?,
         "website-show" | "website-hide" => {
-            node.show_on_website((account, id), what == "website-show")?
+            node.website().show((account, id), what == "website-show")?
         }
-        "hide" => node.mute(&Muted::Item(account, id), until)?,
-        "unhide" => node.unmute(&Muted::Item(account, id))?,
+        "hide" => node.moderation().mute(&Muted::Item(account, id), until)?,
+        "unhide" => node.moderation().unmute(&Muted::Item(account, id))?,
         "mute-thread" => {
             let (author, id) = node.snapshot()?.thread_root(account, id)?;
-            node.mute(&Muted::Thread(author, id), until)?;
+            node.moderation().mute(&Muted::Thread(author, id), until)?;
             // The user's own posts stay visible.
             return Ok(node.snapshot()?.is_own(account)?);
         }
@@ -235,6 +239,7 @@ pub(super) fn advise(request: &PageRequest, Form(row): Form<Row>) -> PageResult 
     let title = request.words.x("advised-title", &whom.name);
     request
         .node()
+        .moderation()
         .add_to_block_list(row.account, title, row.reason)?;
     Ok(go(&format!("/at/{}", row.account)))
 }

@@ -61,17 +61,18 @@ fn page(request: &PageRequest) -> PageResult {
             "settings",
             request.words.t("apps"),
         )?,
-        server: request.node().mastodon_api()?,
-        tokens: request.node().tokens()?,
+        server: request.node().apps().mastodon_api()?,
+        tokens: request.node().tokens().all()?,
     })
 }
 
 fn switch(request: &PageRequest, Form(form): Form<Switch>) -> PageResult {
     request
         .node()
+        .apps()
         .set_mastodon_api(form.enabled, form.external_url.as_deref())?;
     if form.enabled.is_some() {
-        request.node().settled_mastodon_api()?;
+        request.node().apps().settled_mastodon_api()?;
     }
     Ok(go(PATH))
 }
@@ -104,11 +105,11 @@ struct TokenPage {
 
 fn token(request: &PageRequest, Form(sent): Form<TokenForm>) -> PageResult {
     if let Some(made) = sent.enable {
-        request.node().enable_token(made)?;
+        request.node().tokens().enable(made)?;
         return Ok(request.back(PATH));
     }
     if let Some(made) = sent.revoke {
-        request.node().revoke_token(made)?;
+        request.node().tokens().revoke(made)?;
         return Ok(request.back(PATH));
     }
     let scope = match sent.writes {
@@ -117,7 +118,8 @@ fn token(request: &PageRequest, Form(sent): Form<TokenForm>) -> PageResult {
     };
     let token = request
         .node()
-        .create_token(
+        .tokens()
+        .create(
             sent.name.trim(),
             (
                 scope,

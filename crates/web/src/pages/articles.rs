@@ -144,7 +144,10 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
             let form = form?;
             let mut draft = request.snapshot()?.draft(id)?;
             draft.content.text = content(&form).text;
-            request.node().save_draft(Some(id), None, draft.content)?;
+            request
+                .node()
+                .articles()
+                .save_draft(Some(id), None, draft.content)?;
             if !has_caught_up {
                 super::held::refuse_once(&id.to_string())?;
             }
@@ -152,11 +155,14 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
                 return Ok(go(&format!(
                     "/at/{}/{}",
                     request.own(),
-                    request.node().publish_draft(id)?.id
+                    request.node().articles().publish_draft(id)?.id
                 )));
             }
             if form.given("at").is_some() {
-                request.node().schedule_draft(id, Some(form.time()?))?;
+                request
+                    .node()
+                    .articles()
+                    .schedule_draft(id, Some(form.time()?))?;
             }
             Ok(go("/articles"))
         })
@@ -164,7 +170,11 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
 }
 
 fn delete(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
-    Ok(request.node().delete_draft(id).map(|()| go("/articles"))?)
+    Ok(request
+        .node()
+        .articles()
+        .delete_draft(id)
+        .map(|()| go("/articles"))?)
 }
 
 fn image(request: &PageRequest, Path((id, name)): Path<(ItemId, String)>) -> PageResult {
@@ -221,7 +231,7 @@ async fn submit(request: PageRequest, body: Multipart) -> Response {
     request
         .answer(move |request| {
             let form = form?;
-            let mut draft = request.node().save_draft(
+            let mut draft = request.node().articles().save_draft(
                 form.text("draft").parse().ok(),
                 form.text("revision").parse().ok(),
                 content(&form),
@@ -266,16 +276,22 @@ fn add_images(
     let node = request.node();
     let mut content = draft.content.clone();
     if let Some(file) = &form.banner {
-        content.fields.cover = node.add_draft_image(draft.id, file)?;
+        content.fields.cover = node.articles().add_draft_image(draft.id, file)?;
     }
     for (file, _) in &form.files {
-        markdown.extend(["\n\n![](", &node.add_draft_image(draft.id, file)?, ")"]);
+        markdown.extend([
+            "\n\n![](",
+            &node.articles().add_draft_image(draft.id, file)?,
+            ")",
+        ]);
     }
     if !request.swaps {
         content.text.push_str(markdown);
     }
     if content != draft.content {
-        *draft = node.save_draft(Some(draft.id), Some(draft.revision), content)?;
+        *draft = node
+            .articles()
+            .save_draft(Some(draft.id), Some(draft.revision), content)?;
     }
     Ok(())
 }
@@ -287,7 +303,7 @@ fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>,
             return Ok(Some(format!(
                 "/at/{}/{}",
                 request.own(),
-                request.node().publish_draft(id)?.id
+                request.node().articles().publish_draft(id)?.id
             )));
         }
         "preview" => return Ok(Some(format!("/articles/{id}/preview"))),
@@ -295,7 +311,7 @@ fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>,
         "unschedule" => None,
         _ => return Ok(None),
     };
-    request.node().schedule_draft(id, at)?;
+    request.node().articles().schedule_draft(id, at)?;
     Ok(Some("/articles".to_owned()))
 }
 

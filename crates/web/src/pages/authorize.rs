@@ -68,7 +68,7 @@ fn show(words: Locale, app: Authorization, step: Step) -> Response {
 fn ask(request: &PageRequest, Query(fields): Query<Fields>) -> PageResult {
     Ok(allow_form_redirect(show(
         request.words,
-        request.node().authorization(&fields.request)?,
+        request.node().apps().authorization(&fields.request)?,
         Step::Ask(fields.request),
     )))
 }
@@ -81,10 +81,10 @@ fn answer(request: &PageRequest, Form(fields): Form<Fields>) -> PageResult {
         fields.friends.is_some(),
         fields.messages.is_some(),
     );
-    request.node().authorize(&fields.request, consent)?;
+    request.node().apps().authorize(&fields.request, consent)?;
     // With a user code there is no outcome here: the other device has the ticket.
     Ok(
-        match request.node().authorization_outcome(&fields.request) {
+        match request.node().apps().authorization_outcome(&fields.request) {
             Ok((Some(Outcome::Redirect(url)), _)) => Redirect::to(&url).into_response(),
             Ok((Some(Outcome::Code(Some(code))), app)) => show(words, app, Step::Code(code)),
             _ => page(&Notice::new(
@@ -103,7 +103,7 @@ fn answer(request: &PageRequest, Form(fields): Form<Fields>) -> PageResult {
 /// The page of a browser that may not reach the web app at `origin`. It reloads until the user has answered.
 pub fn waiting_page(node: &Node, headers: &HeaderMap, origin: &str, ticket: &str) -> Response {
     let words = Locale::wanted(headers);
-    match node.authorization_outcome(ticket) {
+    match node.apps().authorization_outcome(ticket) {
         Ok((None, app)) => (
             [("refresh", "3")],
             show(

@@ -60,8 +60,8 @@ impl Change {
 pub(super) async fn save(request: Arc<PageRequest>, Form(sent): Form<Change>) -> PageResult {
     let node = request.node();
     match sent.change.as_str() {
-        "remove" => node.remove_chain(&sent.name)?,
-        "reset" => node.reset_chains()?,
+        "remove" => node.payments().remove_chain(&sent.name)?,
+        "reset" => node.payments().reset_chains()?,
         _ => {
             node.payments()
                 .edit_chain(&sent.name, &sent.edit()?)

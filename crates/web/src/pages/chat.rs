@@ -243,7 +243,7 @@ fn conversation(
     let status = node.daemon().chat_status();
     let contact = request.snapshot()?.contact(peer, &status)?;
     if contact.unread > 0 && before.is_none() && node.daemon().messenger().is_some() {
-        node.mark_messages_read(peer)?;
+        node.messages().mark_read(peer)?;
     }
     let snapshot = request.snapshot()?;
     let is_group = contact.details.chat.is_some();
@@ -281,7 +281,10 @@ fn conversation(
 }
 
 fn send(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {
-    let to = request.node().addressee(&peer(&id)?.to_string())?;
+    let to = request
+        .node()
+        .messages()
+        .addressee(&peer(&id)?.to_string())?;
     if to.peer.account().is_some()
         && request
             .snapshot()?
@@ -291,7 +294,7 @@ fn send(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields
     {
         return Err(PageError::known("move-suspended"));
     }
-    request.node().send_text(
+    request.node().messages().send_text(
         to,
         &fields.text,
         parse_id(&fields.reply_to),
@@ -307,7 +310,7 @@ fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fiel
         "delete" => MessageChange::Delete,
         _ => return Err(PageError::absent()),
     };
-    request.node().change_message(
+    request.node().messages().change(
         peer(&id)?,
         parse_id(&fields.id).ok_or_else(PageError::absent)?,
         change,

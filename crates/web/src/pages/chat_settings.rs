@@ -125,7 +125,10 @@ fn configure(
     Path(id): Path<String>,
     Form(change): Form<ConversationChange>,
 ) -> PageResult {
-    request.node().change_conversation(peer(&id)?, &change)?;
+    request
+        .node()
+        .messages()
+        .change_conversation(peer(&id)?, &change)?;
     let page = format!("/messages/{}", peer(&id)?);
     Ok(if change.draft.is_some() {
         request.lead(&page)
@@ -163,6 +166,7 @@ fn new_group(request: &PageRequest) -> PageResult {
 fn account(request: &PageRequest, whom: &str) -> Result<Account, PageError> {
     request
         .node()
+        .messages()
         .addressee(whom.trim())?
         .peer
         .account()
@@ -181,7 +185,8 @@ fn create(request: &PageRequest, Form(fields): Form<Vec<(String, String)>>) -> P
         .collect::<Result<_, _>>()?;
     let chat = request
         .node()
-        .create_chat(values("name").next().unwrap_or_default(), &members)?;
+        .chats()
+        .create(values("name").next().unwrap_or_default(), &members)?;
     Ok(go(&format!("/messages/{}", chat.id)))
 }
 
@@ -196,7 +201,7 @@ struct Fields {
 
 fn follow_members(request: &PageRequest, Path(id): Path<String>) -> PageResult {
     let chat = request.snapshot()?.chat(peer(&id)?)?;
-    request.node().follow_members(&chat)?;
+    request.node().chats().follow_members(&chat)?;
     Ok(request.back("/"))
 }
 
@@ -220,7 +225,7 @@ fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fiel
         ChatChange::Leave => "/messages".to_owned(),
         _ => format!("/messages/{id}/settings"),
     };
-    request.node().change_chat(id, vec![change])?;
+    request.node().chats().change(id, vec![change])?;
     Ok(go(&next))
 }
 
@@ -237,7 +242,8 @@ async fn set_picture(request: PageRequest, Path(id): Path<String>, body: Multipa
             let image = image.ok_or_else(|| PageError::known("chat-picture-invalid"))?;
             let chat = request
                 .node()
-                .change_chat(peer(&id)?, vec![ChatChange::Picture(image)])?;
+                .chats()
+                .change(peer(&id)?, vec![ChatChange::Picture(image)])?;
             Ok(go(&format!("/messages/{}/settings", chat.id)))
         })
         .await

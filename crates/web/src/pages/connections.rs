@@ -106,7 +106,7 @@ impl From<ForeignError> for PageError {
 fn render(request: &PageRequest, keys: Vec<NostrKey>) -> PageResult {
     let snapshot = request.snapshot()?;
     let words = request.words;
-    let mut state = request.node().connections()?;
+    let mut state = request.node().connections().all()?;
     state.outbox.retain(|copy| copy.state != CopyState::Sent);
     html(&Page {
         shell: request.shell(
@@ -115,7 +115,7 @@ fn render(request: &PageRequest, keys: Vec<NostrKey>) -> PageResult {
             words.t("connections"),
         )?,
         tor_only: snapshot.is_tor_only()?,
-        has_password: request.node().has_password(),
+        has_password: request.node().access().has_password(),
         state,
         keys,
     })
@@ -167,6 +167,7 @@ async fn connect(
             wanted.redirect = (!is_manual).then(|| format!("{origin}{OAUTH_RETURN}"));
             Ok(request
                 .node()
+                .connections()
                 .connect(form.network, &wanted)?
                 .map_or_else(|| go(PATH), |url| forward(request.words, &url, is_manual)))
         })
@@ -193,7 +194,10 @@ fn finish(request: &PageRequest, Query(answer): Query<Authorized>) -> PageResult
     let mut wanted = ConnectRequest::default();
     (wanted.secret, wanted.state) = (answer.code, Some(answer.state));
     if !wanted.secret.is_empty() {
-        request.node().connect(Network::Mastodon, &wanted)?;
+        request
+            .node()
+            .connections()
+            .connect(Network::Mastodon, &wanted)?;
     }
     Ok(go(PATH))
 }
@@ -214,18 +218,18 @@ struct Change {
 fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {
     let node = request.node();
     if let Some(password) = form.password {
-        if node.has_password() {
+        if node.access().has_password() {
             request.unlock(&password)?;
         }
-        return render(request, node.nostr_keys()?);
+        return render(request, node.connections().nostr_keys()?);
     }
     match (form.link.or(form.unlink), form.disconnect) {
-        (Some(network), _) => node.link_connection(network, form.link.is_some())?,
-        (_, Some(network)) => node.disconnect(network)?,
+        (Some(network), _) => node.connections().link(network, form.link.is_some())?,
+        (_, Some(network)) => node.connections().disconnect(network)?,
         _ => match (&form.restore, form.skip.as_ref().or(form.unskip.as_ref())) {
             (Some(version), _) => node.nostr().restore(version)?,
             (_, Some(relay)) => node.nostr().skip_relay(relay, form.skip.is_some())?,
-            _ => node.retry_outbox()?,
+            _ => node.connections().retry_outbox()?,
         },
     }
     Ok(go(PATH))

@@ -110,7 +110,7 @@ fn page(request: &PageRequest) -> PageResult {
 }
 
 fn render(request: &PageRequest, imported: Vec<String>) -> PageResult {
-    let status = request.node().contact_status()?;
+    let status = request.node().address_book().status()?;
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     html(&Page {
@@ -147,7 +147,7 @@ async fn import(request: PageRequest, body: Multipart) -> Response {
                 if count > 1 {
                     lines.push(format!("{} {}:", request.words.t("return-file"), index + 1));
                 }
-                match request.node().import_contacts(&bytes, region) {
+                match request.node().address_book().import(&bytes, region) {
                     Ok(report) => lines.extend(summary(request, &report)),
                     Err(error) if count > 1 => {
                         lines.push(PageError::from(error).said(request.words).1)
@@ -187,7 +187,7 @@ fn summary(request: &PageRequest, report: &ImportReport) -> Vec<String> {
 }
 
 fn find(request: &PageRequest) -> PageResult {
-    request.node().find_contacts()?;
+    request.node().address_book().find_all()?;
     Ok(go("/contacts"))
 }
 
@@ -200,10 +200,11 @@ struct Deletion {
 fn delete(request: &PageRequest, Form(sent): Form<Deletion>) -> PageResult {
     let identifier = sent
         .identifier
-        .map(|text| request.node().identifier(&text, None));
+        .map(|text| request.node().address_book().identifier(&text, None));
     request
         .node()
-        .delete_contacts(identifier.transpose()?.as_ref())?;
+        .address_book()
+        .delete(identifier.transpose()?.as_ref())?;
     *request
         .app
         .contact_search
@@ -214,8 +215,8 @@ fn delete(request: &PageRequest, Form(sent): Form<Deletion>) -> PageResult {
 
 /// Searches for one identifier, and leads to the result.
 pub(super) fn search(request: &PageRequest, text: &str) -> PageResult {
-    let identifier = request.node().identifier(text, None)?;
-    let found = request.node().find_contact(&identifier)?;
+    let identifier = request.node().address_book().identifier(text, None)?;
+    let found = request.node().address_book().find(&identifier)?;
     *request
         .app
         .contact_search
@@ -245,7 +246,7 @@ fn result(request: &PageRequest) -> PageResult {
 }
 
 fn settings(request: &PageRequest) -> PageResult {
-    let status = request.node().contact_status()?;
+    let status = request.node().address_book().status()?;
     let snapshot = request.snapshot()?;
     html(&SettingsPage {
         shell: request.shell(
@@ -266,11 +267,15 @@ struct Change {
 }
 
 fn change(request: &PageRequest, Form(sent): Form<Change>) -> PageResult {
-    let identifier = request.node().identifier(&sent.identifier, None)?;
+    let identifier = request
+        .node()
+        .address_book()
+        .identifier(&sent.identifier, None)?;
     match sent.withdraw {
-        Some(_) => request.node().withdraw_identifier(&identifier)?,
+        Some(_) => request.node().address_book().withdraw(&identifier)?,
         None => request
             .node()
+            .address_book()
             .be_findable(&identifier, sent.anyone.is_some())?,
     }
     Ok(go("/settings/contacts"))

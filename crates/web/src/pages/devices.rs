@@ -115,7 +115,10 @@ pub(super) struct Approval {
 }
 
 pub(super) fn approve(request: &PageRequest, Form(sent): Form<Approval>) -> PageResult {
-    request.node().approve_device(sent.device, sent.approved)?;
+    request
+        .node()
+        .devices()
+        .approve(sent.device, sent.approved)?;
     Ok(go("/devices"))
 }
 
@@ -201,7 +204,7 @@ pub(super) fn ask(request: &PageRequest, Form(form): Form<Fields>) -> PageResult
         device,
         fingerprint: fingerprint(&device),
         requests,
-        has_key: request.node().has_password(),
+        has_key: request.node().access().has_password(),
     })
 }
 

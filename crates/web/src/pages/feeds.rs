@@ -81,14 +81,17 @@ fn list(request: &PageRequest) -> PageResult {
 fn change(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
     match form.action.as_str() {
         "share" => {
-            let posted = request.node().share_feed(&form.feed, &form.text)?;
+            let posted = request
+                .node()
+                .custom_feeds()
+                .share(&form.feed, &form.text)?;
             return Ok(go(&format!("/at/{}/{}", posted.account, posted.id)));
         }
-        "delete" => request.node().delete_feed(&form.feed)?,
+        "delete" => request.node().custom_feeds().delete(&form.feed)?,
         action => {
             let mut change = FeedChange::default();
             change.pinned = Some(action == "pin");
-            request.node().put_feed(&form.feed, change)?;
+            request.node().custom_feeds().put(&form.feed, change)?;
         }
     }
     Ok(go("/feeds"))
@@ -154,9 +157,13 @@ fn save(request: &PageRequest, Form(fields): Form<Vec<(String, String)>>) -> Pag
             "name" => (name, change.pinned) = (value, Some(true)),
             "feed" => name = value,
             "source" => rule.sources.push(value),
-            "whom" => rule
-                .sources
-                .push(request.node().friend_target(&value.parse()?)?.to_string()),
+            "whom" => rule.sources.push(
+                request
+                    .node()
+                    .friends()
+                    .target(&value.parse()?)?
+                    .to_string(),
+            ),
             "words" => rule.words = terms(','),
             "without" => rule.without = terms(','),
             "tags" => rule.tags = terms(' '),
@@ -175,13 +182,19 @@ fn save(request: &PageRequest, Form(fields): Form<Vec<(String, String)>>) -> Pag
     change.rule = Some(rule);
     Ok(go(&format!(
         "/{}",
-        FeedCard::query(&request.node().put_feed(&name, change)?.name)
+        FeedCard::query(&request.node().custom_feeds().put(&name, change)?.name)
     )))
 }
 
 fn add(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
     Ok(go(&format!(
         "/{}",
-        FeedCard::query(&request.node().add_shared_feed(item(&form.post)?)?.name)
+        FeedCard::query(
+            &request
+                .node()
+                .custom_feeds()
+                .add_shared(item(&form.post)?)?
+                .name
+        )
     )))
 }

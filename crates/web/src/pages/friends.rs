@@ -80,10 +80,11 @@ pub(super) fn add(request: &PageRequest, Form(sent): Form<Add>) -> PageResult {
     if let Some(path) = super::invitation::path(&sent.whom)? {
         return Ok(go(&path));
     }
-    let account = request.node().friend_target(&sent.whom.parse()?)?;
+    let account = request.node().friends().target(&sent.whom.parse()?)?;
     request
         .node()
-        .add_friends(&[account], sent.history.is_some())?;
+        .friends()
+        .add(&[account], sent.history.is_some())?;
     Ok(request.back("/friends"))
 }
 
@@ -94,7 +95,7 @@ pub(super) struct One {
 }
 
 pub(super) fn remove(request: &PageRequest, Form(sent): Form<One>) -> PageResult {
-    request.node().remove_friends(sent.account.as_slice())?;
+    request.node().friends().remove(sent.account.as_slice())?;
     Ok(request.back("/friends"))
 }
 
@@ -102,7 +103,8 @@ pub(super) fn remove(request: &PageRequest, Form(sent): Form<One>) -> PageResult
 pub(super) fn confirm(request: &PageRequest, Form(sent): Form<One>) -> PageResult {
     request
         .node()
-        .confirm_friends(sent.account.as_ref().map(std::slice::from_ref))?;
+        .friends()
+        .confirm(sent.account.as_ref().map(std::slice::from_ref))?;
     Ok(go("/friends"))
 }
 
@@ -123,7 +125,7 @@ pub(super) struct Group {
 /// Creates, changes or deletes a group.
 pub(super) fn group(request: &PageRequest, Form(sent): Form<Group>) -> PageResult {
     if sent.delete.is_some() {
-        request.node().delete_group(&sent.name)?;
+        request.node().friends().delete_group(&sent.name)?;
         return Ok(go("/friends"));
     }
     let before = accounts(sent.before.split_whitespace())?;
@@ -146,7 +148,7 @@ pub(super) fn group(request: &PageRequest, Form(sent): Form<Group>) -> PageResul
         history: sent.history.is_some(),
         create: sent.create.is_some(),
     };
-    request.node().edit_group(&sent.name, &edit)?;
+    request.node().friends().edit_group(&sent.name, &edit)?;
     Ok(go("/friends"))
 }
 

@@ -84,7 +84,7 @@ impl PageRequest {
     /// The same before a scheduled post is published early.
     pub(super) async fn catch_up_for_draft(&self, id: ItemId) -> bool {
         let step = self.offload(|node| async move {
-            match node.is_draft_for_friends(id) {
+            match node.articles().is_draft_for_friends(id) {
                 Ok(true) => node.own_feed().catch_up(Otherwise::Hold).await,
                 _ => Ok(true),
             }
@@ -137,7 +137,7 @@ pub(super) fn page(request: &PageRequest) -> PageResult {
     html(&Page {
         shell: request.shell(&view, "settings", request.words.t("held"))?,
         pause: pause.map(|(text, _)| text),
-        has_mirror: !request.node().hosting()?.hosts.is_empty(),
+        has_mirror: !request.node().hosts().status()?.hosts.is_empty(),
         held,
     })
 }

@@ -102,11 +102,12 @@ fn render(request: &PageRequest, code: Option<HostPairing>) -> PageResult {
     html(&Page {
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
         suggests_backup: request.node().hosts().suggests_backup()?,
-        has_pending_phrases: request.node().has_pending_phrases()?,
+        has_pending_phrases: request.node().phrases().are_pending()?,
         tor_only: snapshot.is_tor_only()?,
         hosts: request
             .node()
-            .hosting()?
+            .hosts()
+            .status()?
             .hosts
             .into_iter()
             .map(explain)
@@ -133,11 +134,11 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
 
 pub(super) fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {
     match form.contacts {
-        Some(on) => request.node().set_host_contacts(&form.id, on)?,
+        Some(on) => request.node().hosts().set_contacts(&form.id, on)?,
         None if let Some(on) = form.backup => {
             request.node().hosts().set_backup(Some(&form.id), on)?
         }
-        None => request.node().remove_host(&form.id)?,
+        None => request.node().hosts().remove(&form.id)?,
     }
     Ok(go(PATH))
 }

@@ -177,7 +177,7 @@ fn show(
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let person = view.person(invitation.account)?;
-    let alerts = request.node().phone_alerts()?;
+    let alerts = request.node().alerts().status()?;
     let group = invitation
         .group
         .filter(|_| invitation.state == InvitationState::Accepted);

@@ -219,7 +219,7 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
             };
             let mut links = node.invitations().list(group)?;
             links.retain(|link| link.group == group);
-            let hosts = node.hosting()?.hosts;
+            let hosts = node.hosts().status()?.hosts;
             let responds = |host: &HostView| host.state != HostState::Unreachable;
             let places = node.invitations().known_places()?;
             html(&Page {
@@ -353,7 +353,7 @@ pub(super) fn show_link(request: &PageRequest, link: &str) -> PageResult {
     if let Ok(Target::Item(account, id)) = unwrap_url(link).parse() {
         return Ok(go(&format!("/at/{account}/{id}")));
     }
-    let account = request.node().friend_target(&link.parse()?)?;
+    let account = request.node().friends().target(&link.parse()?)?;
     let link: String = url::form_urlencoded::byte_serialize(link.as_bytes()).collect();
     Ok(go(&format!("/at/{account}?invite={link}")))
 }

@@ -46,7 +46,7 @@ pub(super) fn put(request: &PageRequest, Form(form): Form<Fields>) -> PageResult
             };
         }
     };
-    match request.node().change_lists(put)? {
+    match request.node().moderation().change_lists(put)? {
         true => Ok(go(&format!("/at/{}", form.account))),
         false => Err(PageError::refused(
             request.words.n("list-full", LIST_MEMBERS),

@@ -76,11 +76,17 @@ async fn send(request: PageRequest, Path(id): Path<String>, body: Multipart) -> 
     let upload = upload(body, request.home().path()).await;
     request
         .answer(move |request| {
-            let to = request.node().addressee(&peer(&id)?.to_string())?;
+            let to = request
+                .node()
+                .messages()
+                .addressee(&peer(&id)?.to_string())?;
             let Upload { files, options } = upload?;
             let mut codec = None;
             for (name, file) in files {
-                let sent = request.node().send_file(to, &name, file, options)?;
+                let sent = request
+                    .node()
+                    .messages()
+                    .send_file(to, &name, file, options)?;
                 codec = codec.or(sent.extras.display.unplayable_codec);
             }
             if let Some(codec) = codec.filter(|_| request.swaps) {
@@ -122,7 +128,10 @@ fn download(
     Form(choice): Form<Choice>,
 ) -> PageResult {
     let (peer, id) = message(&path)?;
-    request.node().download_file(peer, id, choice.wanted)?;
+    request
+        .node()
+        .messages()
+        .download_file(peer, id, choice.wanted)?;
     Ok(request.lead(&format!("/messages/{peer}")))
 }
 

@@ -342,7 +342,7 @@ fn add(request: &PageRequest, Form(Fields { whom, .. }): Form<Fields>) -> PageRe
     if let Some(path) = super::invitation::path(&whom)? {
         return Ok(go(&path));
     }
-    let to = request.node().addressee(whom.trim())?;
+    let to = request.node().messages().addressee(whom.trim())?;
     // An account gets its request with the first message.
     let is_request = request
         .snapshot()?
@@ -350,13 +350,13 @@ fn add(request: &PageRequest, Form(Fields { whom, .. }): Form<Fields>) -> PageRe
         .state
         == ContactState::Incoming;
     if is_request || to.peer.account().is_none() {
-        request.node().add_contact(to)?;
+        request.node().messages().add_contact(to)?;
     }
     Ok(go(&format!("/messages/{}", to.peer)))
 }
 
 fn typing(request: &PageRequest, Path(id): Path<String>) -> PageResult {
-    request.node().report_typing(peer(&id)?);
+    request.node().messages().report_typing(peer(&id)?);
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
@@ -364,12 +364,13 @@ fn delete(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fiel
     let only = (fields.id != "all").then(|| parse_id(&fields.id).ok_or_else(PageError::absent));
     request
         .node()
-        .delete_messages(peer(&id)?, only.transpose()?)?;
+        .messages()
+        .delete(peer(&id)?, only.transpose()?)?;
     Ok(request.lead(&format!("/messages/{}", peer(&id)?)))
 }
 
 fn remove(request: &PageRequest, Path(id): Path<String>) -> PageResult {
-    request.node().remove_contact(peer(&id)?)?;
+    request.node().messages().remove_contact(peer(&id)?)?;
     Ok(go("/messages"))
 }
 

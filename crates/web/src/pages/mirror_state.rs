@@ -16,7 +16,7 @@ impl PageRequest {
             ok: false,
             text: self.words.t("host-needed"),
         };
-        let hosting = self.node().hosting()?;
+        let hosting = self.node().hosts().status()?;
         // The timeline says where a request to join stands, and its approval brings a mirror.
         if hosting.hosts.is_empty() && !self.node().invitations().undecided()?.is_empty() {
             return Ok(None);

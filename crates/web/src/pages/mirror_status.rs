@@ -237,7 +237,7 @@ pub(super) struct TokenForm {
 /// On a mirror: creates or revokes an API token with the admin scope.
 pub(super) fn token(request: &PageRequest, Form(form): Form<TokenForm>) -> PageResult {
     if let Some(created) = form.revoke {
-        request.node().revoke_token(created)?;
+        request.node().tokens().revoke(created)?;
         return Ok(go("/"));
     }
     let scopes = Scopes {
@@ -248,10 +248,11 @@ pub(super) fn token(request: &PageRequest, Form(form): Form<TokenForm>) -> PageR
     };
     let token = request
         .node()
-        .create_token(&form.name, (Scope::Write, scopes))?
+        .tokens()
+        .create(&form.name, (Scope::Write, scopes))?
         .token
         .unwrap_or_default();
-    let status = request.node().hosting()?.mirror;
+    let status = request.node().hosts().status()?.mirror;
     let created = ("token-made", request.words.t("token-text"), token);
     render(
         request,
@@ -282,7 +283,7 @@ fn render(request: &PageRequest, mirror: MirrorStatus, created: Option<Created>)
             assets: assets::folder(),
             controls,
             public_port: daemon.public_port(),
-            tokens: request.node().tokens()?,
+            tokens: request.node().tokens().all()?,
         });
     }
     let snapshot = request.snapshot()?;

@@ -59,17 +59,19 @@ pub(super) fn decide(request: &PageRequest, Form(sent): Form<Decision>) -> PageR
     match sent.action.as_str() {
         "accept" => {
             let to = sent.to.map(|text| text.trim().parse()).transpose();
-            node.accept_move(
+            node.recovery().accept_move(
                 sent.account,
                 to.map_err(|_| MoveError::Choose(sent.account))?,
             )?;
         }
-        "undo" | "trust" => node.undo_move(sent.account, sent.action == "trust")?,
+        "undo" | "trust" => node
+            .recovery()
+            .undo_move(sent.account, sent.action == "trust")?,
         "import" => {
             let until = sent.until.and_then(|day| {
                 ourspace_node::publishing::import::parse_date(&format!("{day}T23:59:59Z"))
             });
-            node.import_old_account(until)?;
+            node.recovery().import_old_account(until)?;
         }
         _ => return Err(PageError::absent()),
     }

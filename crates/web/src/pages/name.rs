@@ -97,11 +97,11 @@ pub(super) async fn page(request: Arc<PageRequest>, Query(chosen): Query<Chosen>
 
 pub(super) fn claim(request: &PageRequest, Form(chosen): Form<Chosen>) -> PageResult {
     if let Some(name) = chosen.remove {
-        request.node().claim_name(&name.parse()?, false)?;
+        request.node().names().claim(&name.parse()?, false)?;
         return Ok(go("/settings/name"));
     }
     let name = Name::pasted(&chosen.name.unwrap_or_default())?;
-    request.node().claim_name(&name, true)?;
+    request.node().names().claim(&name, true)?;
     let name: String = url::form_urlencoded::byte_serialize(name.as_str().as_bytes()).collect();
     Ok(go(&format!("/settings/name?name={name}")))
 }

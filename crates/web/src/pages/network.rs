@@ -115,7 +115,7 @@ pub(super) async fn share(request: PageRequest, Form(form): Form<Sharing>) -> Re
                 .set_public_server(on)
                 .map_err(PageError::refused)?;
             if on && form.website.is_some() {
-                request.node().change_website(WebsiteChange::default())?;
+                request.node().website().change(WebsiteChange::default())?;
             }
             Ok(go("/website"))
         })

@@ -58,10 +58,11 @@ pub(super) fn change(
     let node = request.node();
     let browser = &session.browser;
     let explain = |error| PageError::of_access(error, request.words);
-    node.change_password(&sent.current, &sent.password, browser.channel)
+    node.access()
+        .change_password(&sent.current, &sent.password, browser.channel)
         .map_err(explain)?;
     // This browser stays signed in, even if it used the old password.
-    let secret = (!session.is_valid()).then(|| node.sign_in(&sent.password, browser));
+    let secret = (!session.is_valid()).then(|| node.access().sign_in(&sent.password, browser));
     let cookie = secret
         .transpose()
         .map_err(explain)?

@@ -106,7 +106,10 @@ pub(super) async fn prepare(request: Arc<PageRequest>, Form(sent): Form<Sent>) -
     let typed = typed.preferring_link();
     let payment = request.node().payments().prepare(&typed).await?;
     if sent.notify.is_some() {
-        request.node().notify_recipient(&payment, &sent.note)?;
+        request
+            .node()
+            .payments()
+            .notify_recipient(&payment, &sent.note)?;
     }
     let query = match payment.progress.status {
         Status::Prepared => "",

@@ -12,6 +12,7 @@ use ourspace_media::Qr;
 use ourspace_node::payments::{
     Approval, Asset, PayError, Payment, PaymentView, Replacement, Status, TipStatus, chains,
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     payment::{Tip, TxHash, Units},
     time::Millis,
@@ -112,13 +113,13 @@ pub(super) async fn page(
             .map(|one| warning_text(request.words, one))
             .collect(),
         resumed: flags.resumed.is_some(),
-        is_unnotified: request.node().is_notice_withheld(&payment)?,
+        is_unnotified: request.node().payments().is_notice_withheld(&payment)?,
         methods: (is_prepared && accepted)
             .then(|| methods(&request, &payment))
             .transpose()?,
         payment: payment.clone(),
     })?;
-    request.node().acknowledge_payment(&payment)?;
+    request.node().payments().acknowledge(&payment)?;
     Ok(page)
 }
 
@@ -127,6 +128,7 @@ fn methods(request: &PageRequest, payment: &Payment) -> Result<Methods, PageErro
     let own = request.own();
     let forms = request
         .node()
+        .payments()
         .wallet_request(chain.id(), payment.transfer())?;
     // The script puts in the real hash.
     let statement = Tip::statement(own, chain.id(), TxHash([0; 32]));
@@ -166,9 +168,13 @@ pub(super) fn sign(
         quoted_at: sent.quoted_at,
         accepts_warnings: sent.accepted.is_some(),
     };
-    let payment = node.send_payment(&node.stored_payment(&id)?, approval)?;
+    let payment = node
+        .payments()
+        .send(&node.payments().stored(&id)?, approval)?;
     drop(key);
-    Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
+    Ok(show(&block_on(
+        node.payments().await_outcome(payment, BRIEF_WAIT),
+    )))
 }
 
 #[derive(Debug, Deserialize)]
@@ -182,7 +188,10 @@ pub(super) fn wallet(
     Path(id): Path<String>,
     Form(step): Form<WalletStep>,
 ) -> PageResult {
-    let payment = request.node().set_awaiting_wallet(&id, step.awaiting)?;
+    let payment = request
+        .node()
+        .payments()
+        .set_awaiting_wallet(&id, step.awaiting)?;
     Ok(request.lead(&format!("/payments/{}", payment.id)))
 }
 
@@ -225,7 +234,7 @@ pub(super) fn ask_replace(
     request: &PageRequest,
     Path((id, kind)): Path<(String, Replacement)>,
 ) -> PageResult {
-    let limit = request.node().quote_replacement(&id, kind)?;
+    let limit = request.node().payments().quote_replacement(&id, kind)?;
     let cancels = kind == Replacement::Cancel;
     let snapshot = request.snapshot()?;
     let title = request.words.t(if cancels {
@@ -235,7 +244,7 @@ pub(super) fn ask_replace(
     });
     html(&ReplacePage {
         shell: request.shell(&request.view(&snapshot)?, "own", title)?,
-        payment: request.node().stored_payment(&id)?,
+        payment: request.node().payments().stored(&id)?,
         cancels,
         limit,
     })
@@ -254,12 +263,14 @@ pub(super) fn replace(
 ) -> PageResult {
     let node = request.node();
     let key = request.unlock(&sent.password)?;
-    let payment = node.replace_payment(&id, (kind, sent.limit), &key)?;
-    Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
+    let payment = node.payments().replace(&id, (kind, sent.limit), &key)?;
+    Ok(show(&block_on(
+        node.payments().await_outcome(payment, BRIEF_WAIT),
+    )))
 }
 
 pub(super) fn discard(request: &PageRequest, Path(id): Path<String>) -> PageResult {
-    request.node().discard_payment(&id)?;
+    request.node().payments().discard(&id)?;
     Ok(go("/payments"))
 }
 

@@ -82,10 +82,10 @@ pub(super) async fn page(request: Arc<PageRequest>, Query(wanted): Query<Wanted>
         shell: request.shell(&view, "own", request.words.t("payments"))?,
         balances,
         endpoints: Endpoints::of(&request)?,
-        qr: match node.has_pending_phrases()? {
+        qr: match node.phrases().are_pending()? {
             true => None,
             false => Some(
-                Qr::of(&node.receive_uri())
+                Qr::of(&node.payments().receive_uri())
                     .map_err(PageError::failed)?
                     .svg(),
             ),

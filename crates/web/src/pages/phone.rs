@@ -73,20 +73,20 @@ pub(super) struct Alerts {
 /// Turns alerts off, or adds or removes a destination. Unless it removes one, it sends a test alert.
 pub(super) fn alerts(request: &PageRequest, Form(form): Form<Alerts>) -> PageResult {
     if let Some(id) = &form.remove {
-        request.node().remove_push_subscription(id)?;
+        request.node().alerts().remove_push_subscription(id)?;
         return Ok(go("/settings/phone#ntfy"));
     }
     if let Some(json) = &form.subscription {
-        request.node().add_push_subscription(json)?;
+        request.node().alerts().add_push_subscription(json)?;
     }
     if form.off.is_some() || form.topic.is_some() {
-        request.node().set_phone_alerts(form.topic.as_deref())?;
+        request.node().alerts().set(form.topic.as_deref())?;
     }
     // A page may not post to a push service; only the mirror does.
     if !crate::ON_DESKTOP {
         return Ok(request.back("/settings/phone"));
     }
-    match request.node().send_phone_alert() {
+    match request.node().alerts().send_test() {
         // The page shows the cause.
         Ok(()) | Err(HostError::Alert(_)) => Ok(go("/settings/phone#ntfy")),
         Err(error) => Err(error.into()),
@@ -106,26 +106,36 @@ pub(super) fn switch(
     let explain = |error| PageError::of_access(error, request.words);
     let phone = request
         .node()
-        .set_phone_access(sent.lan, sent.tor)
+        .access()
+        .set_phone(sent.lan, sent.tor)
         .map_err(explain)?;
     let wants_code = sent.pair.is_some() || [sent.lan, sent.tor].contains(&Some(true));
     if !wants_code || phone.listeners.endpoints.is_empty() {
         return Ok(go("/settings/phone"));
     }
-    let mut links = request.node().create_pairing().map_err(explain)?.links;
+    let mut links = request
+        .node()
+        .access()
+        .create_pairing()
+        .map_err(explain)?
+        .links;
     links.rotate_right(usize::from(sent.tor.is_some()));
     render(request, &session, links)
 }
 
 pub(super) fn revoke(request: &PageRequest, Form(sent): Form<Revoke>) -> PageResult {
-    match request.node().revoke_login(&sent.id) {
+    match request.node().access().revoke_login(&sent.id) {
         Ok(()) | Err(AccessError::UnknownLogin) => Ok(go("/settings/phone")),
         Err(error) => Err(PageError::refused(error)),
     }
 }
 
 fn render(request: &PageRequest, session: &Session, links: Vec<Endpoint>) -> PageResult {
-    let phone = request.node().phone_access().map_err(PageError::refused)?;
+    let phone = request
+        .node()
+        .access()
+        .phone()
+        .map_err(PageError::refused)?;
     let snapshot = request.snapshot()?;
     let words = request.words;
     let codes = links
@@ -144,6 +154,6 @@ fn render(request: &PageRequest, session: &Session, links: Vec<Endpoint>) -> Pag
         own_login: session.login().unwrap_or_default(),
         codes: codes.collect::<Result<_, _>>().map_err(PageError::failed)?,
         phone,
-        alerts: request.node().phone_alerts()?,
+        alerts: request.node().alerts().status()?,
     })
 }

@@ -64,7 +64,7 @@ fn page(request: &PageRequest, step: Step, unlock: &str) -> PageResult {
     if !node.phrase_steps().has_next()? {
         return Ok(go("/settings/recovery"));
     }
-    let is_successor = !node.has_pending_phrases()?;
+    let is_successor = !node.phrases().are_pending()?;
     let title = request.words.t(if is_successor {
         "successor-title"
     } else {

@@ -46,7 +46,7 @@ struct Page {
 }
 
 fn page(request: &PageRequest, phrases: Option<&Phrases>, error: Option<String>) -> PageResult {
-    if !request.node().has_pending_phrases()? {
+    if !request.node().phrases().are_pending()? {
         return Ok(go("/settings/recovery"));
     }
     let shell = request.shell(
@@ -77,7 +77,7 @@ fn show(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
     match request.unlock(sent.get("password").map_or("", String::as_str)) {
         Ok(key) => {
             let mut shown = shown(request);
-            *shown = request.node().pending_phrases(&key)?;
+            *shown = request.node().phrases().pending(&key)?;
             let app = Arc::downgrade(&request.app);
             tokio::spawn(async move {
                 tokio::time::sleep(SHOWN_FOR).await;
@@ -109,7 +109,7 @@ async fn check(request: PageRequest, Form(answers): Form<Fields>) -> Response {
             if check.has_mistake() {
                 return Ok(refused(&check));
             }
-            request.node().confirm_phrases()?;
+            request.node().phrases().confirm()?;
             *shown = None;
             Ok(go("/"))
         })

@@ -241,7 +241,10 @@ pub(super) async fn profile(
         Who::Account(account) => show(&request, account, &params),
         name => {
             request.node().names().prefetch(&text).await?;
-            Ok(go(&format!("/at/{}", request.node().account_of(&name)?)))
+            Ok(go(&format!(
+                "/at/{}",
+                request.node().names().account_of(&name)?
+            )))
         }
     }
 }

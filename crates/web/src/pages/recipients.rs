@@ -106,9 +106,9 @@ fn forward(
     Path(from): Path<String>,
     Form(fields): Form<Fields>,
 ) -> PageResult {
-    let to = request.node().addressee(&fields.to)?;
+    let to = request.node().messages().addressee(&fields.to)?;
     for id in fields.ids.split_whitespace().take(PAGE) {
-        request.node().forward_message(
+        request.node().messages().forward(
             peer(&from)?,
             parse_id(id).ok_or_else(PageError::absent)?,
             to,

@@ -119,16 +119,16 @@ impl Page {
             .friends()?
             .into_iter()
             .filter(|one| one.state == FriendState::Friends && !one.unconfirmed && !one.moved);
-        let hosts = request.node().hosting()?.hosts;
+        let hosts = request.node().hosts().status()?.hosts;
         let has_mirror_backup = hosts.iter().any(|host| host.backup.current);
         Ok(Self {
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
-            has_pending_phrases: request.node().has_pending_phrases()?,
-            is_successor_next: !request.node().has_pending_phrases()?
+            has_pending_phrases: request.node().phrases().are_pending()?,
+            is_successor_next: !request.node().phrases().are_pending()?
                 && request.node().phrase_steps().has_next()?,
-            has_key: request.node().has_password(),
-            clock_needs_password: request.node().clock_repair_needs_password()?,
+            has_key: request.node().access().has_password(),
+            clock_needs_password: request.node().devices().clock_repair_needs_password()?,
             backups: snapshot.backups()?,
             has_mirror_backup,
             mirrors: request.node().hosts().names()?,
@@ -180,13 +180,13 @@ fn page(request: &PageRequest) -> PageResult {
 fn backups(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
     let node = request.node();
     if sent.on.is_none() {
-        node.stop_backups()?;
+        node.recovery().stop_backups()?;
         return Ok(go(PATH));
     }
     if request.channel != Channel::Loopback {
         return Err(PageError::known("backups-local"));
     }
-    if node.has_password() {
+    if node.access().has_password() {
         request.unlock(&sent.password)?;
     } else if sent.password != sent.again {
         return Err(PageError::known("password-differs"));
@@ -196,7 +196,7 @@ fn backups(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
         sent.number.parse().unwrap_or(0),
         sent.checked.contains_key("media"),
     );
-    node.schedule_backups(options, &sent.password)?;
+    node.recovery().schedule_backups(options, &sent.password)?;
     Ok(go(PATH))
 }
 
@@ -209,7 +209,11 @@ fn recover(request: &PageRequest) -> PageResult {
         request.own(),
         request.snapshot()?.is_tor_only()?
     );
-    request.node().retire().map_err(PageError::refused)?;
+    request
+        .node()
+        .devices()
+        .retire()
+        .map_err(PageError::refused)?;
     html(&Restarting::before(next, request.words))
 }
 
@@ -218,8 +222,9 @@ fn vault(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
     let on = sent.on.is_some();
     // Declining a vault that was never set up takes nothing away.
     let needs_password = on || request.snapshot()?.vault()? == VaultState::On;
-    let key = (needs_password && node.has_password()).then(|| request.unlock(&sent.password));
-    node.set_vault(on, key.transpose()?.as_ref())?;
+    let key =
+        (needs_password && node.access().has_password()).then(|| request.unlock(&sent.password));
+    node.recovery().set_vault(on, key.transpose()?.as_ref())?;
     Ok(go(PATH))
 }
 
@@ -232,6 +237,7 @@ fn guardians(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
     let phrase = Mnemonic::parse(&sent.phrase).map_err(GuardianError::from)?;
     request
         .node()
+        .recovery()
         .set_guardians(&chosen, sent.number.parse().unwrap_or(0), &phrase)?;
     Ok(go(PATH))
 }
@@ -240,13 +246,15 @@ fn release(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
     let node = request.node();
     let friend = sent.account.ok_or_else(PageError::absent)?;
     if sent.on.is_none() {
-        node.cancel_release(friend)?;
+        node.recovery().cancel_release(friend)?;
         return Ok(go(PATH));
     }
-    if node.has_password() {
+    if node.access().has_password() {
         request.unlock(&sent.password)?;
     }
-    let release = node.release_share(friend, sent.checked.contains_key("in_person"))?;
+    let release = node
+        .recovery()
+        .release_share(friend, sent.checked.contains_key("in_person"))?;
     html(&Page {
         outcome: Some(Outcome::Released(release)),
         ..Page::new(request)?
@@ -256,14 +264,15 @@ fn release(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
 fn repair(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
     let mut report = request
         .node()
+        .recovery()
         .repair_files(Repaired::default())
         .map_err(PageError::failed)?;
     if sent.checked.contains_key("clock") {
-        let needs_key = request.node().clock_repair_needs_password()?;
+        let needs_key = request.node().devices().clock_repair_needs_password()?;
         let key = needs_key
             .then(|| request.unlock(&sent.password))
             .transpose()?;
-        report.redated = request.node().repair_clock(key.as_ref())?;
+        report.redated = request.node().devices().repair_clock(key.as_ref())?;
     }
     html(&Page {
         outcome: Some(Outcome::Repaired(report)),

@@ -260,13 +260,22 @@ impl PageRequest {
         if self.visits {
             let wait = std::time::Duration::from_secs((account != self.own()).into());
             match post {
-                Some(post) => self.app.node.fetch_replies(account, post, wait),
-                None => self.app.node.fetch_foreign(account, None, wait),
+                Some(post) => self
+                    .app
+                    .node
+                    .connections()
+                    .fetch_replies(account, post, wait),
+                None => self
+                    .app
+                    .node
+                    .connections()
+                    .fetch_foreign(account, None, wait),
             }
         } else if let Some(post) = post {
             // Right after a follow, the node learns only later that the thread is large.
             let node = &self.app.node;
-            node.fetch_native_replies(account, post, std::time::Duration::ZERO);
+            node.connections()
+                .fetch_native_replies(account, post, std::time::Duration::ZERO);
         }
     }
 
@@ -279,7 +288,7 @@ impl PageRequest {
     /// The account key, within the rate limit on passwords. Once the browser app has erased the key, it
     /// takes the recovery phrase instead.
     pub(super) fn unlock(&self, password: &str) -> Result<SecretKey, PageError> {
-        if !ON_DESKTOP && !self.node().has_password() {
+        if !ON_DESKTOP && !self.node().access().has_password() {
             let key = Mnemonic::parse(password)
                 .and_then(|phrase| phrase.account_key())
                 .ok();
@@ -288,6 +297,7 @@ impl PageRequest {
                 .ok_or(PageError::known("phrase-not-yours"));
         }
         self.node()
+            .access()
             .unlock(password, self.channel)
             .map_err(|error| PageError::of_access(error, self.words))
     }

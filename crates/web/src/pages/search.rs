@@ -67,7 +67,7 @@ fn results(request: &PageRequest, params: Params) -> PageResult {
         return Ok(go(&format!("/at/{account}/{id}")));
     }
     let named = match params.from {
-        None => request.node().searched_account(&params.q, true),
+        None => request.node().names().searched_account(&params.q, true),
         Some(_) => None,
     };
     let snapshot = request.snapshot()?;

@@ -170,7 +170,7 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
         "account" => {
             let status = status::status(request.home(), node.now()).map_err(PageError::failed)?;
             Section::Account {
-                has_key: node.has_password(),
+                has_key: node.access().has_password(),
                 encryption: node.encryption().map_err(PageError::failed)?,
                 expires: status.grant.expires,
             }
@@ -246,9 +246,9 @@ pub(super) fn mute(request: &PageRequest, Fields(sent): Fields<Mute>) -> PageRes
     let muted = named(what).unwrap_or_else(|| Muted::Word(what.to_owned()));
     let until = until(request.node().now(), sent.days.parse().ok());
     match sent.again {
-        Some(_) => request.node().unmute(&muted)?,
+        Some(_) => request.node().moderation().unmute(&muted)?,
         None if what.is_empty() => {}
-        None => request.node().mute(&muted, until)?,
+        None => request.node().moderation().mute(&muted, until)?,
     }
     Ok(request.back("/settings"))
 }

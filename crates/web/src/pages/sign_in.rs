@@ -134,7 +134,7 @@ async fn pair(
     code: String,
     confirmed: bool,
 ) -> Response {
-    match node.check_pairing(&code, &session.browser) {
+    match node.access().check_pairing(&code, &session.browser) {
         Err(_) if session.is_valid() => go("/"),
         Err(error) => form.failed(error),
         Ok(()) if !confirmed => page(&Pair {
@@ -144,7 +144,7 @@ async fn pair(
         Ok(()) => {
             let node = Arc::clone(node);
             let browser = session.browser.clone();
-            form.attempt(session, move || node.pair(&code, &browser))
+            form.attempt(session, move || node.access().pair(&code, &browser))
                 .await
         }
     }
@@ -167,7 +167,7 @@ async fn by_password(
     let password = Zeroizing::new(field("password"));
     let node = Arc::clone(node);
     let browser = session.browser.clone();
-    form.attempt(session, move || node.sign_in(&password, &browser))
+    form.attempt(session, move || node.access().sign_in(&password, &browser))
         .await
 }
 
@@ -178,7 +178,10 @@ impl SignIn {
             assets: assets::folder(),
             error: None,
             next: String::new(),
-            has_password: auth.node.as_deref().is_some_and(Node::has_password),
+            has_password: auth
+                .node
+                .as_deref()
+                .is_some_and(|node| node.access().has_password()),
             is_local: session.browser.channel == Channel::Loopback,
             is_linked: request
                 .headers

@@ -21,7 +21,7 @@ struct Page {
 
 /// Whether this is a browser's account without a mirror, posts or messages.
 pub(super) fn is_unused(request: &PageRequest) -> Result<bool, PageError> {
-    if crate::ON_DESKTOP || !request.node().hosting()?.hosts.is_empty() {
+    if crate::ON_DESKTOP || !request.node().hosts().status()?.hosts.is_empty() {
         return Ok(false);
     }
     let snapshot = request.snapshot()?;

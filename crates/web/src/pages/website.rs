@@ -81,7 +81,7 @@ struct Saved {
 
 fn save(request: &PageRequest, Form(mut sent): Form<Saved>) -> PageResult {
     sent.change.no_tips = Some(sent.tips.is_none());
-    request.node().change_website(sent.change)?;
+    request.node().website().change(sent.change)?;
     Ok(go(sent.preview.map_or("/website", |_| PREVIEW)))
 }
 
@@ -98,15 +98,16 @@ fn folder(request: &PageRequest, Form(sent): Form<Folder>) -> PageResult {
         Some(folder) => drop(
             request
                 .node()
-                .publish_website(Path::new(folder.trim()), true)?,
+                .website()
+                .publish(Path::new(folder.trim()), true)?,
         ),
-        None => request.node().stop_website()?,
+        None => request.node().website().stop()?,
     }
     Ok(go("/website"))
 }
 
 fn zip(request: &PageRequest) -> PageResult {
-    Ok(saved(request.node().website_archive()?, "website.zip")?)
+    Ok(saved(request.node().website().archive()?, "website.zip")?)
 }
 
 /// Serves the pages and the media. The signed feed's own pages never load on the app's origin.

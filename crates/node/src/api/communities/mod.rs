@@ -194,7 +194,12 @@ impl Communities<'_> {
         view.moderators.truncate(REPORTED_TO);
         self.0.writable(|node| {
             for account in &view.moderators {
-                let sent = node.send_text(Peer::Account(*account).into(), text.trim(), None, None);
+                let sent = node.messages().send_text(
+                    Peer::Account(*account).into(),
+                    text.trim(),
+                    None,
+                    None,
+                );
                 sent.map_err(CommunityError::Chat)?;
             }
             Ok(view.moderators.len())

@@ -76,7 +76,7 @@ impl<'n> Composer<'n> {
             ..Labels::default()
         };
         let reply = move |parent: ItemId, text| {
-            node.decrypt()?;
+            node.friends().decrypt()?;
             let mut composer = node.composer(
                 None,
                 Relation::Reply(Target::Item(node.account(), parent)),

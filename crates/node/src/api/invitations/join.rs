@@ -288,7 +288,7 @@ impl Invitations<'_> {
                 Ok(writer.tell_name(link.account, &invitation.name, node.now())?)
             })?;
         }
-        node.changed(Ok(()))?;
+        node.friends().changed(Ok(()))?;
         node.dial_link(link.peers());
         let onion = link.onion().map(|onion| onion.url());
         node.daemon().find(link.account, Vec::from_iter(onion));

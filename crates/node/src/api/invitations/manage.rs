@@ -341,7 +341,7 @@ impl Invitations<'_> {
     pub(in crate::api) fn answer(self) -> Result<()> {
         let node = self.0;
         if let Some(friends) = friends::invitations::answer(node.home(), || node.safe_time())? {
-            node.changed(Ok(()))?;
+            node.friends().changed(Ok(()))?;
             friends
                 .into_iter()
                 .for_each(|account| node.daemon().find(account, Vec::new()));

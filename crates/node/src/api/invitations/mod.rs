@@ -410,7 +410,7 @@ impl Invitations<'_> {
     fn write<T>(self, job: impl FnOnce(&Home, &Writer<'_>) -> Result<T>) -> Result<T> {
         let value = self
             .0
-            .writable(|node| node.change_messages(|writer| job(node.home(), writer)))?;
+            .writable(|node| node.messages().write(|writer| job(node.home(), writer)))?;
         self.0.daemon().wake(Wake::Changed);
         self.0.refresh_clients();
         Ok(value)

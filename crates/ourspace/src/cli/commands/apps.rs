@@ -48,12 +48,12 @@ enum Action {
 pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure> {
     let node = context.read_only_node()?;
     let switch = |on, url: Option<&str>| {
-        node.set_mastodon_api(Some(on), url)?;
+        node.apps().set_mastodon_api(Some(on), url)?;
         context.notify_daemon()?;
-        Ok::<_, Failure>(node.settled_mastodon_api()?)
+        Ok::<_, Failure>(node.apps().settled_mastodon_api()?)
     };
     let view = match arguments.action {
-        None => node.mastodon_api()?,
+        None => node.apps().mastodon_api()?,
         Some(Action::On { external_url }) => switch(true, external_url.as_deref())?,
         Some(Action::Off) => switch(false, None)?,
         Some(Action::Approve {
@@ -61,10 +61,10 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
             friends,
             messages,
         }) => {
-            let app = node.authorization(&code)?;
+            let app = node.apps().authorization(&code)?;
             let mut consent = Consent::default();
             (consent.approve, consent.friends, consent.messages) = (true, friends, messages);
-            context.node()?.authorize(&code, consent)?;
+            context.node()?.apps().authorize(&code, consent)?;
             return context.output.done(
                 &consent,
                 &harmless(&format!(

@@ -122,7 +122,10 @@ fn publish_file(arguments: &Arguments, context: &Context) -> Result<(), Failure>
         None if arguments.new => Destination::New,
         None => Destination::Automatic,
     };
-    let outcome = context.signing_node()?.publish_file(&file, destination)?;
+    let outcome = context
+        .signing_node()?
+        .articles()
+        .publish_file(&file, destination)?;
     if outcome.is_update && outcome.draft.is_some() {
         file.warnings
             .push("the published version stays public; `ourspace delete` removes it".to_owned());
@@ -192,22 +195,26 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
             );
         }
         Action::Publish(_) => {
-            if context.read_only_node()?.is_draft_for_friends(id)? {
+            if context
+                .read_only_node()?
+                .articles()
+                .is_draft_for_friends(id)?
+            {
                 context.catch_up_or_warn()?;
             }
             return output.done(
-                &Posted::new(context.signing_node()?.publish_draft(id)?),
+                &Posted::new(context.signing_node()?.articles().publish_draft(id)?),
                 &format!("published {id}"),
             );
         }
         Action::Delete(_) => {
-            context.node()?.delete_draft(id)?;
+            context.node()?.articles().delete_draft(id)?;
             return output.done(draft, &format!("deleted draft {id}"));
         }
         Action::Schedule { time, .. } => Some(*time),
         Action::Unschedule(_) => None,
     };
-    let draft = context.node()?.schedule_draft(id, at)?;
+    let draft = context.node()?.articles().schedule_draft(id, at)?;
     output.done(&draft, &describe(&draft))
 }
 

@@ -73,16 +73,16 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 create: true,
                 ..GroupEdit::default()
             };
-            context.signing_node()?.edit_group(name, &edit)?;
+            context.signing_node()?.friends().edit_group(name, &edit)?;
         }
         Some(Action::Remove { name, who }) => {
             let edit = GroupEdit {
                 remove: accounts(context, who)?,
                 ..GroupEdit::default()
             };
-            context.signing_node()?.edit_group(name, &edit)?;
+            context.signing_node()?.friends().edit_group(name, &edit)?;
         }
-        Some(Action::Delete { name }) => context.signing_node()?.delete_group(name)?,
+        Some(Action::Delete { name }) => context.signing_node()?.friends().delete_group(name)?,
     }
     let node = context.read_only_node()?;
     let snapshot = node.snapshot()?;

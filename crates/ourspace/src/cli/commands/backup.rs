@@ -195,7 +195,7 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
         }
     };
     context.output.say(advice);
-    if !context.read_only_node()?.tokens()?.is_empty() {
+    if !context.read_only_node()?.tokens().all()?.is_empty() {
         context.output.say(
             "The API tokens in this backup are suspended, in case you have revoked them since. \
              Enable those that you still use in Settings > Advanced > Apps.",

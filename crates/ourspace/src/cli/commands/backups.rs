@@ -54,7 +54,7 @@ Examples:
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     match &arguments.action {
         None => {}
-        Some(Action::Off) => context.node()?.stop_backups()?,
+        Some(Action::Off) => context.node()?.recovery().stop_backups()?,
         Some(Action::On {
             folder,
             keep,
@@ -63,14 +63,17 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }) => {
             let folder = folder.clone().or_else(ScheduleOptions::suggested_folder);
             let folder = folder.ok_or_else(|| Failure::usage("name a folder for the backups"))?;
-            let password = match context.read_only_node()?.has_password() {
+            let password = match context.read_only_node()?.access().has_password() {
                 true => password
                     .existing(context, "Account password (used to encrypt the backups): ")?,
                 false => password.new_password(context, "Choose a password for the backups: ")?,
             };
             let mut options = ScheduleOptions::new(path::absolute(folder)?);
             (options.keep, options.media) = (*keep, !no_media);
-            context.node()?.schedule_backups(options, &password)?;
+            context
+                .node()?
+                .recovery()
+                .schedule_backups(options, &password)?;
         }
     }
     let state = context.read_only_node()?.snapshot()?.backups()?;

@@ -9,6 +9,7 @@ use crate::{
     cli::{context::Context, format::push, qr},
     failure::Failure,
 };
+use ourspace_platform::task::block_on;
 
 const PHRASES_FIRST: &str =
     "before you receive money, write down your recovery phrase: run `ourspace phrases`";
@@ -34,14 +35,14 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let NetworkArgs { chain, rpc } = &arguments.network;
-    let is_pending = node.has_pending_phrases()?;
+    let is_pending = node.phrases().are_pending()?;
     if let Some(path) = &arguments.qr {
         if is_pending {
             return Err(Failure::refused(PHRASES_FIRST));
         }
-        qr::show(&node.receive_uri(), Some(path))?;
+        qr::show(&node.payments().receive_uri(), Some(path))?;
     }
-    let wallet = node.wallet(chain.as_deref(), rpc.as_deref())?;
+    let wallet = block_on(node.payments().wallet(chain.as_deref(), rpc.as_deref()))?;
     let mut text = String::new();
     for one in &wallet.chains {
         let held = one

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use ourspace_node::payments::chains::{Chain, ChainEdit, ChainView};
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
 use super::Outcome;
@@ -88,10 +89,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                     .or(set.no_ens_registry.then_some(None)),
                 default: set.default,
             };
-            node.edit_chain(&set.name, &edit)?;
+            block_on(node.payments().edit_chain(&set.name, &edit))?;
         }
-        Some(Action::Remove { name }) => node.remove_chain(name)?,
-        Some(Action::Reset) => node.reset_chains()?,
+        Some(Action::Remove { name }) => node.payments().remove_chain(name)?,
+        Some(Action::Reset) => node.payments().reset_chains()?,
         None => {}
     }
     let chains: Vec<ChainView> = node.snapshot()?.chains()?.iter().map(Chain::view).collect();

@@ -160,7 +160,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Create { name, who }) => {
             let members = accounts(who)?;
             let node = context.signing_node()?;
-            let chat = node.create_chat(name, &members)?;
+            let chat = node.chats().create(name, &members)?;
             message::explain(context, &node)?;
             return show(context, &chat);
         }
@@ -169,7 +169,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         Some(Action::Follow { id }) => {
             let chat = reader.snapshot()?.chat(find(&reader, id)?)?;
-            let followed = reader.follow_members(&chat)?;
+            let followed = reader.chats().follow_members(&chat)?;
             let text = format!(
                 "following {} quietly",
                 counted(followed.len() as u64, "more member")
@@ -205,7 +205,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let id = find(&reader, id)?;
     let node = context.signing_node()?;
-    let chat = node.change_chat(id, vec![change])?;
+    let chat = node.chats().change(id, vec![change])?;
     message::explain(context, &node)?;
     show(context, &chat)
 }

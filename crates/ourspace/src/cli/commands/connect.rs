@@ -129,13 +129,13 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     match command {
         Command::Connect(arguments) => connect(arguments, &node, context)?,
-        Command::Disconnect { network } => node.disconnect(network)?,
+        Command::Disconnect { network } => node.connections().disconnect(network)?,
         Command::Connections { action } => match action {
             None => {}
             Some(Action::Refresh) => node.refresh_connections(None)?,
-            Some(Action::Retry) => node.retry_outbox()?,
-            Some(Action::Link { network }) => node.link_connection(network, true)?,
-            Some(Action::Unlink { network }) => node.link_connection(network, false)?,
+            Some(Action::Retry) => node.connections().retry_outbox()?,
+            Some(Action::Link { network }) => node.connections().link(network, true)?,
+            Some(Action::Unlink { network }) => node.connections().link(network, false)?,
             Some(Action::Restore { version }) => {
                 node.nostr().restore(&version)?;
                 return versions(&node, context);
@@ -145,7 +145,7 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
             Some(Action::NostrKey) => return keys(&node, context),
         },
     }
-    let state = node.connections()?;
+    let state = node.connections().all()?;
     let mut lines: Vec<_> = state.connections.iter().map(describe).collect();
     if lines.is_empty() {
         lines.push(
@@ -170,7 +170,7 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
 }
 
 fn versions(node: &Node, context: &Context) -> Outcome {
-    let state = node.connections()?;
+    let state = node.connections().all()?;
     let describe = |version: &ListVersion| {
         let content = match version.kind {
             ListKind::Follows => format::counted(version.entries.into(), "follow"),
@@ -190,7 +190,7 @@ fn versions(node: &Node, context: &Context) -> Outcome {
 }
 
 fn keys(node: &Node, context: &Context) -> Outcome {
-    let keys = node.nostr_keys()?;
+    let keys = node.connections().nostr_keys()?;
     keys.first()
         .ok_or(ForeignError::NotConnected(Network::Nostr))?;
     let lines: Vec<_> = keys
@@ -273,7 +273,7 @@ fn connect(arguments: Connect, node: &Node, context: &Context) -> Result<(), Fai
     } else if arguments.import_key {
         request.secret = secret("secret key")?;
     }
-    if let Some(url) = node.connect(network, &request)? {
+    if let Some(url) = node.connections().connect(network, &request)? {
         let browser = if arguments.over_tor {
             "Tor Browser"
         } else {
@@ -283,7 +283,7 @@ fn connect(arguments: Connect, node: &Node, context: &Context) -> Result<(), Fai
             "Open this page in {browser}, and authorize OurSpace:\n{url}\n"
         ))?;
         request.secret = secret("authorization code")?;
-        node.connect(network, &request)?;
+        node.connections().connect(network, &request)?;
     }
     // The account's status shows a failure.
     drop(node.refresh_connections(Some(network)));

@@ -138,7 +138,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             withdraw: true,
             ..
         }) => node
-            .withdraw_identifier(&parse(words)?)
+            .address_book()
+            .withdraw(&parse(words)?)
             .map(|()| "withdrawn")?,
         Some(Action::Me {
             words, anyone, yes, ..
@@ -153,15 +154,19 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                     return Err(Failure::refused("canceled; nothing was changed"));
                 }
             }
-            node.be_findable(&identifier, *anyone).map(|()| "saved")?
+            node.address_book()
+                .be_findable(&identifier, *anyone)
+                .map(|()| "saved")?
         }
         Some(Action::Remove { words }) => node
-            .delete_contacts(Some(&parse(words)?))
+            .address_book()
+            .delete(Some(&parse(words)?))
             .map(|()| "removed")?,
         Some(Action::Delete) => node
-            .delete_contacts(None)
+            .address_book()
+            .delete(None)
             .map(|()| "deleted your address book")?,
-        Some(Action::Me { .. }) | None => return show(context, &node.contact_status()?),
+        Some(Action::Me { .. }) | None => return show(context, &node.address_book().status()?),
     };
     if !context.json {
         context.output.say(done);
@@ -184,7 +189,8 @@ fn identifier(
             "give one email address or phone number at a time",
         ));
     }
-    node.identifier(&words.join(" "), region)
+    node.address_book()
+        .identifier(&words.join(" "), region)
         .map_err(|error| match error {
             ContactError::Identifier(IdentifierError::NoRegion) => {
                 Failure::usage(format!("{error} with --region"))
@@ -199,7 +205,7 @@ fn published(context: &Context, node: &Node) -> Result<ContactStatus, Failure> {
     context.notify_daemon()?;
     let deadline = Instant::now() + PUBLISH_WAIT;
     loop {
-        let status = node.contact_status()?;
+        let status = node.address_book().status()?;
         let is_done =
             status.unpublished + status.withdrawing == 0 || status.state != SearchState::Running;
         if is_done || Instant::now() >= deadline {
@@ -256,7 +262,8 @@ fn import(context: &Context, node: &Node, path: &Path, region: Option<Region>) -
     let bytes = read(path)
         .map_err(|error| Failure::refused(format!("could not read {}: {error}", path.display())))?;
     let report = node
-        .import_contacts(&bytes, region)
+        .address_book()
+        .import(&bytes, region)
         .map_err(|error| match error {
             ContactError::File(FileError::NothingValid(_, IdentifierError::NoRegion)) => {
                 Failure::refused(format!("{error} with --region"))
@@ -318,15 +325,15 @@ fn list(context: &Context, node: &Node) -> Outcome {
 }
 
 fn find(context: &Context, node: &Node, waits: bool) -> Outcome {
-    let status = node.contact_status()?;
+    let status = node.address_book().status()?;
     if waits || !status.searching {
-        node.find_contacts()?;
+        node.address_book().find_all()?;
         context.notify_daemon()?;
     }
     let status = if waits {
         wait(context, node)?
     } else {
-        node.contact_status()?
+        node.address_book().status()?
     };
     for line in Explain::english().contact_progress(&status) {
         context.output.say(line);
@@ -347,7 +354,7 @@ fn wait(context: &Context, node: &Node) -> Result<ContactStatus, Failure> {
         .progress(0, "searching (continues in the background after Ctrl-C)");
     let mut online = Instant::now();
     loop {
-        let status = node.contact_status()?;
+        let status = node.address_book().status()?;
         bar.set_length(status.total);
         bar.set_position(status.done);
         let problem = match status.state {
@@ -377,7 +384,7 @@ fn wait(context: &Context, node: &Node) -> Result<ContactStatus, Failure> {
 
 fn find_one(context: &Context, node: &Node, identifier: &Identifier) -> Outcome {
     let nothing = "no match: they have no account, or have not made themselves findable to you";
-    print_matches(context, &node.find_contact(identifier)?, nothing)
+    print_matches(context, &node.address_book().find(identifier)?, nothing)
 }
 
 fn print_matches(context: &Context, matches: &[ContactMatch], nothing: &str) -> Outcome {

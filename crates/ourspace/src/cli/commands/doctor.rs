@@ -89,7 +89,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
     }
     if !is_unresponsive
         && let Ok(node) = context.read_only_node()
-        && let Ok(view) = node.hosting()
+        && let Ok(view) = node.hosts().status()
     {
         findings.extend(
             view.hosts

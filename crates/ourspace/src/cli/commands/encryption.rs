@@ -50,10 +50,11 @@ fn convert(on: bool, password: &PasswordArgs, context: &Context) -> Result<(), F
             "the node is running: run `ourspace stop` first, or use Settings > Account in the app",
         ));
     }
-    let password = match state.on || state.pending || context.read_only_node()?.has_password() {
-        true => password.existing(context, "Password: ")?,
-        false => password.new_password(context, "New password for this device: ")?,
-    };
+    let password =
+        match state.on || state.pending || context.read_only_node()?.access().has_password() {
+            true => password.existing(context, "Password: ")?,
+            false => password.new_password(context, "New password for this device: ")?,
+        };
     let node = context.node()?;
     node.set_encryption(on, &password, Channel::Loopback)?;
     Ok(encryption::finish(node.home())?)

@@ -153,7 +153,8 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
         Action::Add { post } => {
             name = context
                 .node()?
-                .add_shared_feed(item_ref::item(reader.home(), &post)?)?
+                .custom_feeds()
+                .add_shared(item_ref::item(reader.home(), &post)?)?
                 .name
         }
         Action::Show { name, paging } => {
@@ -173,19 +174,20 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
         Action::Share { name, text } => {
             let posted = context
                 .signing_node()?
-                .share_feed(&name, &text.unwrap_or_default())?;
+                .custom_feeds()
+                .share(&name, &text.unwrap_or_default())?;
             return context.output.done(
                 &reader.snapshot()?.details_of(posted.account, posted.id)?,
                 &format!("posted {}", posted.id),
             );
         }
         Action::Delete(feed) => {
-            context.node()?.delete_feed(&feed.name)?;
+            context.node()?.custom_feeds().delete(&feed.name)?;
             return show_all(context);
         }
         Action::List => return show_all(context),
     }
-    let feed = context.node()?.put_feed(&name, change)?;
+    let feed = context.node()?.custom_feeds().put(&name, change)?;
     context
         .output
         .done(&feed, &harmless(&format!("saved {}", feed.name)))

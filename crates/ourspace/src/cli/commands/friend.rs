@@ -101,7 +101,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 were_friends |=
                     node.snapshot()?.friend_state(*account)? == Some(FriendState::Friends);
             }
-            node.remove_friends(&accounts)?;
+            node.friends().remove(&accounts)?;
             drop(node);
             list(
                 context,
@@ -115,7 +115,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Confirm { who }) => {
             let accounts = accounts(context, who)?;
             let only = (!accounts.is_empty()).then_some(&accounts[..]);
-            context.signing_node()?.confirm_friends(only)?;
+            context.signing_node()?.friends().confirm(only)?;
             list(context, Some("confirmed"))?;
         }
         Some(Action::Unreadable) => {
@@ -159,11 +159,11 @@ fn add(context: &Context, whom: &str, history: bool) -> Result<(), Failure> {
     }
     let whom = &whom;
     let target = context.target_of(whom, Among::Follows)?;
-    let account = context.read_only_node()?.friend_target(&target)?;
+    let account = context.read_only_node()?.friends().target(&target)?;
     let node = context.signing_node()?;
     let before = node.snapshot()?.friend_state(account)?;
     node.invitations().accept_friendship(whom)?;
-    node.add_friends(&[account], history)?;
+    node.friends().add(&[account], history)?;
     let friend = node.snapshot()?.friend(account)?;
     let text = match friend.as_ref().map(|friend| friend.state) {
         Some(FriendState::Friends) => format!("you and {account} are friends"),

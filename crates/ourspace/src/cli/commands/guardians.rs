@@ -97,13 +97,14 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let phrase = phrase::parse(&text, "invalid successor phrase")?;
             context
                 .signing_node()?
+                .recovery()
                 .set_guardians(&guardians, *threshold, &phrase)?;
         }
         Some(Action::Release {
             who, cancel: true, ..
         }) => {
             let friend = context.account_of(who)?;
-            context.node()?.cancel_release(friend)?;
+            context.node()?.recovery().cancel_release(friend)?;
         }
         Some(Action::Release { who, in_person, .. }) => {
             return release(context, context.account_of(who)?, *in_person);
@@ -116,7 +117,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 fn release(context: &Context, friend: Account, in_person: bool) -> Outcome {
     PasswordArgs::default().confirm(context)?;
-    let release = context.signing_node()?.release_share(friend, in_person)?;
+    let release = context
+        .signing_node()?
+        .recovery()
+        .release_share(friend, in_person)?;
     if release.codes.is_empty() {
         let date = local_date(&release.release_after);
         context.output.done(&release, &format!(

@@ -164,7 +164,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             }
         }
         Action::Wait => return show(&wait(&node, context)?, context),
-        Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
+        Action::Contacts { id, switch } => node.hosts().set_contacts(id, switch == "on")?,
         Action::Listed { switch, mirror } => block_on(
             node.directory()
                 .set_listed(mirror.as_deref(), switch == "on"),
@@ -172,19 +172,19 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Action::Remove { id, yes } if context.is_mirror_only() || operator::is_user(&node, id) => {
             operator::remove_user(&node, id, *yes, context)?
         }
-        Action::Remove { id, .. } => node.remove_host(id)?,
+        Action::Remove { id, .. } => node.hosts().remove(id)?,
         Action::Operator(action) => {
             if let Some(code) = operator::run(action, &node, context)? {
                 return Ok(code);
             }
         }
     }
-    show(&node.hosting()?, context)
+    show(&node.hosts().status()?, context)
 }
 
 /// Names the other devices that use the old mirrors, and asks whether they leave too.
 fn moves_all_devices(node: &Node, yes: bool, context: &Context) -> Result<bool, Failure> {
-    let hosts = node.hosting()?.hosts;
+    let hosts = node.hosts().status()?.hosts;
     let texts = Vec::from_iter(
         hosts
             .iter()
@@ -268,7 +268,7 @@ fn shares_contacts(yes: bool, context: &Context) -> Result<bool, Failure> {
 fn wait_for_backups(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     context.notify_daemon()?;
     loop {
-        let view = node.hosting()?;
+        let view = node.hosts().status()?;
         if !view
             .hosts
             .iter()
@@ -285,14 +285,14 @@ fn wait_for_backups(node: &Node, context: &Context) -> Result<HostingView, Failu
 /// publishes in the background.
 fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     if launch::link(&context.home).is_some() {
-        node.recheck_hosts()?;
+        node.hosts().recheck()?;
         node.hosts().refresh_backups()?;
         wait_for_backups(node, context)?;
     }
     let mut progress = 0;
     let mut since = Instant::now();
     loop {
-        let view = node.hosting()?;
+        let view = node.hosts().status()?;
         if view.safe_to_close {
             return Ok(view);
         }

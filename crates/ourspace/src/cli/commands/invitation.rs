@@ -158,7 +158,7 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
             if invitations.operator_offer(&link)?.is_some() {
                 block_on(invitations.claim_mirror(&link))?;
                 let text = "you are this mirror's operator; see `ourspace host users`";
-                context.output.done(&node.hosting()?, text)?;
+                context.output.done(&node.hosts().status()?, text)?;
                 return Ok(ExitCode::SUCCESS);
             }
             if *replace_mirror {
@@ -391,7 +391,10 @@ fn accept(node: &Node, link: &str, may_use_mirror: bool, context: &Context) -> R
     context.signing_time()?;
     let view = block_on(node.invitations().join(link, takes_place))?;
     show(context, &view)?;
-    if takes_place && view.state == InvitationState::Accepted && node.hosting()?.hosts.is_empty() {
+    if takes_place
+        && view.state == InvitationState::Accepted
+        && node.hosts().status()?.hosts.is_empty()
+    {
         context.output.say(
             "warning: the mirror has no room for another guest, so your messages arrive only while your node runs.",
         );

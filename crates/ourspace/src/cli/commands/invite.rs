@@ -36,7 +36,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let network = control::network(&context.home)?;
     let link = invite_link::of(node.account(), &network).to_string();
-    let invite = node.named_invite(
+    let invite = node.names().named_invite(
         Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors),
     )?;
     let link = &node

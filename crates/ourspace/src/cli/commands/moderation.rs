@@ -102,7 +102,7 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Mute { target, seconds } => {
             if let Some(muted) = target.parse(context)? {
                 let node = context.node()?;
-                node.mute(
+                node.moderation().mute(
                     &muted,
                     seconds.map(|seconds| node.now().saturating_add(seconds.saturating_mul(1000))),
                 )?;
@@ -110,7 +110,7 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
         }
         Command::Unmute(target) => {
             if let Some(muted) = target.parse(context)? {
-                context.node()?.unmute(&muted)?;
+                context.node()?.moderation().unmute(&muted)?;
             }
         }
     }
@@ -140,18 +140,27 @@ fn block_lists(arguments: BlockList, context: &Context) -> Result<(), Failure> {
                 "follow this account first: its block list is part of its feed",
             ));
         }
-        context.node()?.subscribe_to_block_list(account, on)?;
+        context
+            .node()?
+            .moderation()
+            .subscribe_to_block_list(account, on)?;
     }
     if let Some(account) = context.optional_account(arguments.exempt.as_ref())? {
-        context.node()?.exempt_from_block_lists(account, on)?;
+        context
+            .node()?
+            .moderation()
+            .exempt_from_block_lists(account, on)?;
     }
     match context.optional_account(arguments.publish.as_ref())? {
-        Some(account) if on => context.signing_node()?.add_to_block_list(
+        Some(account) if on => context.signing_node()?.moderation().add_to_block_list(
             account,
             format!("Blocked {account}"),
             arguments.reason.unwrap_or_default(),
         )?,
-        Some(account) => context.signing_node()?.remove_from_block_list(account)?,
+        Some(account) => context
+            .signing_node()?
+            .moderation()
+            .remove_from_block_list(account)?,
         None => {}
     }
     let snapshot = reader.snapshot()?;

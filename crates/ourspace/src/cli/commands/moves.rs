@@ -68,13 +68,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let old = context.account_of(&old.account)?;
             Some(format!(
                 "confirmed {}",
-                context.signing_node()?.accept_move(old, *to)?
+                context.signing_node()?.recovery().accept_move(old, *to)?
             ))
         }
         Some(action @ (Action::Undo(old) | Action::Trust(old))) => {
             let old = context.account_of(&old.account)?;
             let trust = matches!(action, Action::Trust(_));
-            context.signing_node()?.undo_move(old, trust)?;
+            context.signing_node()?.recovery().undo_move(old, trust)?;
             Some(match trust {
                 true => format!("{old} gets your friends-only posts and messages again"),
                 false => format!(
@@ -83,7 +83,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             })
         }
         Some(Action::Import { until }) => {
-            let added = context.signing_node()?.import_old_account(*until)?;
+            let added = context
+                .signing_node()?
+                .recovery()
+                .import_old_account(*until)?;
             let text = format!(
                 "posts imported: {}\nfollows imported: {}\nlater posts left out: {}",
                 added.posts, added.follows, added.skipped

@@ -76,7 +76,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Action::Claim(lookup) => (lookup, true),
         Action::Remove { name } => {
             context.signing_time()?;
-            node.claim_name(name, false)?;
+            node.names().claim(name, false)?;
             let text = format!("removed {name} from your profile");
             context
                 .output
@@ -86,9 +86,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     if claims {
         context.signing_time()?;
-        node.claim_name(&lookup.name, true)?;
+        node.names().claim(&lookup.name, true)?;
     }
-    let check = node.check_name(&lookup.name, lookup.rpc.as_deref())?;
+    let check = node
+        .names()
+        .check_name(&lookup.name, lookup.rpc.as_deref())?;
     let mut text = describe(&check);
     if claims && check.account != Some(node.account()) {
         text.push_str(&instructions(&check.name, node.account()));

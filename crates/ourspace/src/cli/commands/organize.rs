@@ -145,7 +145,7 @@ fn lists(arguments: &ListArguments, context: &Context) -> Result<(), Failure> {
             }
             Some(_) => {}
         }
-        let fits = context.node()?.change_lists(|lists| {
+        let fits = context.node()?.moderation().change_lists(|lists| {
             let members = lists.entry(name.to_owned()).or_default();
             members.extend(added);
             members.retain(|one| !arguments.delete && !removed.contains(one));

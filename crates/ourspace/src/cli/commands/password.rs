@@ -40,7 +40,7 @@ pub(super) struct Answer {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
-    if !node.has_password() && !node.encryption()?.on {
+    if !node.access().has_password() && !node.encryption()?.on {
         return Err(AccessError::NoPassword.into());
     }
     let old = arguments
@@ -55,7 +55,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             ));
         }
     };
-    node.change_password(&old, &new, Channel::Loopback)?;
+    node.access()
+        .change_password(&old, &new, Channel::Loopback)?;
     context.output.done(
         &Answer { changed: true },
         "changed the password; existing backups keep the old one",

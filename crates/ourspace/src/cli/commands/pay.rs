@@ -7,6 +7,7 @@ use ourspace_node::{
     api::Node,
     payments::{Approval, PayError, PayRequest, Payment, PaymentView, Status, warning::Warning},
 };
+use ourspace_platform::task::block_on;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -101,7 +102,8 @@ struct SendingArgs {
 impl Arguments {
     fn notify(&self, node: &Node, payment: &Payment) -> Result<(), Failure> {
         if !self.no_notify {
-            node.notify_recipient(payment, self.note.as_deref().unwrap_or_default())?;
+            node.payments()
+                .notify_recipient(payment, self.note.as_deref().unwrap_or_default())?;
         }
         Ok(())
     }
@@ -136,9 +138,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if arguments.link || arguments.qr.is_some() {
         return link(arguments, &node, context);
     }
-    let mut payment = node
-        .quote_payment(&arguments.request())
-        .map_err(explained)?;
+    let mut payment = block_on(node.payments().quote(&arguments.request())).map_err(explained)?;
     let resumed = payment.progress.status != Status::Prepared;
     if resumed {
         context.output.say(match payment.progress.status {
@@ -161,7 +161,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             .output
             .say(format!("Waiting for transaction {hash}…"));
     }
-    let payment = node.await_payment(payment, Duration::from_secs(arguments.sending.wait.into()));
+    let payment = block_on(
+        node.payments()
+            .await_outcome(payment, Duration::from_secs(arguments.sending.wait.into())),
+    );
     let view = PaymentView::sent(node.account(), &payment);
     let status = view.status;
     let mut text = describe(&view);
@@ -175,7 +178,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     context.output.done(&answer, &text)?;
     // Last, so that a command that is killed before its output can be repeated safely.
-    if let Err(error) = node.acknowledge_payment(&payment) {
+    if let Err(error) = node.payments().acknowledge(&payment) {
         tracing::warn!(%error, "could not mark the payment as seen");
     }
     match (status, payment.progress.error) {
@@ -218,18 +221,16 @@ fn send(
         quoted_at: payment.quote.at,
         accepts_warnings,
     };
-    node.send_payment(payment, approval).map_err(explained)
+    node.payments().send(payment, approval).map_err(explained)
 }
 
 /// Stores the payment, so that its transaction can be added later.
 fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
     arguments.qr.as_deref().map(qr::check).transpose()?;
-    let payment = node
-        .prepare_payment(&arguments.request())
-        .map_err(explained)?;
+    let payment = block_on(node.payments().prepare(&arguments.request())).map_err(explained)?;
     arguments.notify(node, &payment)?;
     if payment.progress.status != Status::Prepared {
-        node.acknowledge_payment(&payment)?;
+        node.payments().acknowledge(&payment)?;
         let earlier = describe(&PaymentView::sent(node.account(), &payment));
         return Err(Failure::refused(format!(
             "this payment was already started: {earlier}"

@@ -7,6 +7,7 @@ use ourspace_node::{
     api::{Node, NotedPayment},
     payments::{Asset, PaymentView, Replacement, Status, TipStatus},
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::payment::TxHash;
 
 use super::Outcome;
@@ -71,14 +72,14 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     match (&arguments.id, arguments.tx) {
-        (Some(id), Some(hash)) => drop(node.attach_transaction(id, (hash, false), None)?),
+        (Some(id), Some(hash)) => drop(block_on(node.payments().attach(id, hash, false, None))?),
         (Some(id), None) if arguments.cancel || arguments.speed_up => {
             replace(arguments, &node, id, context)?;
         }
-        (Some(id), None) => node.discard_payment(id)?,
+        (Some(id), None) => node.payments().discard(id)?,
         (None, _) => {}
     }
-    node.sync_payments(arguments.rpc.as_deref())?;
+    block_on(node.payments().sync(arguments.rpc.as_deref()))?;
     let all = node.snapshot()?.noted_payments(arguments.limit)?;
     let with_note = |one: &NotedPayment| match one.note.as_str() {
         "" => describe(&one.payment),
@@ -97,8 +98,8 @@ fn replace(arguments: &Arguments, node: &Node, id: &str, context: &Context) -> R
         true => (Replacement::Cancel, "Cancel"),
         false => (Replacement::SpeedUp, "Speed up"),
     };
-    let limit = node.quote_replacement(id, kind)?;
-    let payment = node.stored_payment(id)?;
+    let limit = node.payments().quote_replacement(id, kind)?;
+    let payment = node.payments().stored(id)?;
     let question = format!(
         "{action} the payment of {} to {}, for a fee of up to {}?",
         payment.amount_text(),
@@ -116,7 +117,7 @@ fn replace(arguments: &Arguments, node: &Node, id: &str, context: &Context) -> R
         ));
     }
     let key = wallet::account_key(node.home(), &arguments.password, context)?;
-    Ok(node.replace_payment(id, (kind, limit), &key).map(drop)?)
+    Ok(node.payments().replace(id, (kind, limit), &key).map(drop)?)
 }
 
 fn status(status: Status) -> &'static str {

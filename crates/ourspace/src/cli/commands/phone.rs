@@ -66,19 +66,19 @@ struct Channels {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let view = match arguments.action.as_ref().unwrap_or(&Action::Status) {
-        Action::Status => node.phone_access()?,
-        &Action::On(Channels { lan, tor }) => {
-            node.set_phone_access((lan || !tor).then_some(true), tor.then_some(true))?
-        }
-        &Action::Off(Channels { lan, tor }) => node.set_phone_access(
+        Action::Status => node.access().phone()?,
+        &Action::On(Channels { lan, tor }) => node
+            .access()
+            .set_phone((lan || !tor).then_some(true), tor.then_some(true))?,
+        &Action::Off(Channels { lan, tor }) => node.access().set_phone(
             (lan || !tor).then_some(false),
             (tor || !lan).then_some(false),
         )?,
         Action::Alerts(arguments) => return super::phone_alerts::run(arguments, context),
         Action::Pair { qr } => return pair(&node, qr.as_deref(), context),
         Action::Revoke { id } => {
-            node.revoke_login(id)?;
-            node.phone_access()?
+            node.access().revoke_login(id)?;
+            node.access().phone()?
         }
     };
     context.output.answer(&view, describe(&view))?;
@@ -87,7 +87,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 fn pair(node: &Node, mut file: Option<&Path>, context: &Context) -> Outcome {
     file.map(qr::check).transpose()?;
-    let pairing = node.create_pairing()?;
+    let pairing = node.access().create_pairing()?;
     let mut lines = Vec::new();
     for link in &pairing.links {
         lines.push(qr::show(&link.url, file.take())? + &link.url);

@@ -46,15 +46,15 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     match &arguments.action {
         None => {}
-        Some(Action::On { url }) => node.set_phone_alerts(Some(&url.or_stdin("the topic")?))?,
-        Some(Action::Push { subscription }) => {
-            node.add_push_subscription(&subscription.or_stdin("the subscription")?)?
-        }
-        Some(Action::Off { browser: Some(id) }) => node.remove_push_subscription(id)?,
-        Some(Action::Off { browser: None }) => node.set_phone_alerts(None)?,
-        Some(Action::Test) => node.send_phone_alert()?,
+        Some(Action::On { url }) => node.alerts().set(Some(&url.or_stdin("the topic")?))?,
+        Some(Action::Push { subscription }) => node
+            .alerts()
+            .add_push_subscription(&subscription.or_stdin("the subscription")?)?,
+        Some(Action::Off { browser: Some(id) }) => node.alerts().remove_push_subscription(id)?,
+        Some(Action::Off { browser: None }) => node.alerts().set(None)?,
+        Some(Action::Test) => node.alerts().send_test()?,
     }
-    let view = node.phone_alerts()?;
+    let view = node.alerts().status()?;
     let browsers = view
         .browsers
         .iter()

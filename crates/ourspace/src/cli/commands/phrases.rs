@@ -34,9 +34,11 @@ pub(super) struct Answer<'a> {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let mut phrases = None;
-    if node.has_pending_phrases()? {
+    if node.phrases().are_pending()? {
         let password = arguments.password.existing(context, "Account password: ")?;
-        phrases = node.pending_phrases(&node.unlock(&password, Channel::Loopback)?)?;
+        phrases = node
+            .phrases()
+            .pending(&node.access().unlock(&password, Channel::Loopback)?)?;
     }
     let Some([own, successor]) = phrases.map(|both| both.map(|one| one.phrase())) else {
         context.output.answer(
@@ -62,7 +64,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         ),
     )?;
     if arguments.written {
-        node.confirm_phrases()?;
+        node.phrases().confirm()?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -239,7 +239,7 @@ fn pairs<T>(given: Option<&[Pair]>, make: impl Fn(String, String) -> T) -> Optio
 }
 
 fn own_profile(node: &Node) -> Result<NamedProfile, Failure> {
-    Ok(node.named_profile(read::profile(node.home())?)?)
+    Ok(node.names().named_profile(read::profile(node.home())?)?)
 }
 
 fn describe(named: &NamedProfile) -> String {

@@ -65,12 +65,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let what = &arguments.what;
             return Err(Failure::refused(format!("{what} is not blocked")));
         }
-        true => node.unblock(what).map(|()| true)?,
+        true => node.moderation().unblock(what).map(|()| true)?,
         false => {
-            node.block(what)?;
+            node.moderation().block(what)?;
             // The daemon must stop serving it before the slow part.
             context.notify_daemon()?;
-            node.erase_purged()?
+            node.moderation().erase_purged()?
         }
     };
     // The daemon can erase its part only after this process has released the write lock.

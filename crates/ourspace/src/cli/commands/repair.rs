@@ -52,7 +52,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             context.signing_time()?,
         )?;
     }
-    report = context.read_only_node()?.repair_files(report)?;
+    report = context.read_only_node()?.recovery().repair_files(report)?;
     report.redated = arguments.clock && repair_clock(arguments, context)?;
     context.output.done(&report, &describe(&report))?;
     Ok(ExitCode::SUCCESS)
@@ -60,13 +60,16 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 fn repair_clock(arguments: &Arguments, context: &Context) -> Result<bool, Failure> {
     let node = context.read_only_node()?;
-    let key = if node.clock_repair_needs_password()? {
+    let key = if node.devices().clock_repair_needs_password()? {
         let password = arguments.password.existing(context, "Account password: ")?;
-        Some(node.unlock(&password, Channel::Loopback)?)
+        Some(node.access().unlock(&password, Channel::Loopback)?)
     } else {
         None
     };
-    Ok(context.signing_node()?.repair_clock(key.as_ref())?)
+    Ok(context
+        .signing_node()?
+        .devices()
+        .repair_clock(key.as_ref())?)
 }
 
 fn describe(report: &Repaired) -> String {

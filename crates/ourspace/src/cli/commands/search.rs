@@ -42,7 +42,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Err(error) = node.snapshot()?.parse_query(&query) {
         context.output.say(format_args!("from: {error}"));
     }
-    let account = node.searched_account(&query, false).map(|account| {
+    let account = node.names().searched_account(&query, false).map(|account| {
         format!("account {account}; see their posts with `ourspace timeline --account {account}`")
     });
     let posts = format::timeline(

@@ -34,7 +34,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             "web pages don't have threads: specify a post ID or link",
         ));
     };
-    node.fetch_replies(account, id, Duration::from_secs(10));
+    node.connections()
+        .fetch_replies(account, id, Duration::from_secs(10));
     let thread = node.snapshot()?.thread(account, id);
     if thread.is_err()
         && let Err(deleted @ item_ref::WhichError::Deleted { .. }) =

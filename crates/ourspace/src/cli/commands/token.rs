@@ -57,7 +57,7 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
             address_book,
             admin,
         }) => {
-            let created = context.node()?.create_token(
+            let created = context.node()?.tokens().create(
                 &name,
                 (
                     if write { Scope::Write } else { Scope::Read },
@@ -75,7 +75,7 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
         }
         Some(Action::Revoke { name }) => {
             let node = context.node()?;
-            let mut named = node.tokens()?;
+            let mut named = node.tokens().all()?;
             named.retain(|one| one.name == name || one.view().id == name);
             if named.is_empty() {
                 return Err(Failure::refused(
@@ -84,11 +84,18 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
             }
             named
                 .iter()
-                .try_for_each(|one| node.revoke_token(one.made))?;
+                .try_for_each(|one| node.tokens().revoke(one.made))?;
         }
         Some(Action::List) | None => {}
     }
-    let all = Vec::from_iter(context.read_only_node()?.tokens()?.iter().map(Token::view));
+    let all = Vec::from_iter(
+        context
+            .read_only_node()?
+            .tokens()
+            .all()?
+            .iter()
+            .map(Token::view),
+    );
     let lines = all.iter().map(|one| {
         format!(
             "{}  {}  ({})",

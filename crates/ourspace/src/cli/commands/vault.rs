@@ -38,13 +38,16 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         if !on {
             arguments.password.confirm(context)?;
         }
-        let password = (on && node.has_password())
+        let password = (on && node.access().has_password())
             .then(|| arguments.password.existing(context, "Account password: "));
         let key = password
             .transpose()?
-            .map(|password| node.unlock(&password, Channel::Loopback));
+            .map(|password| node.access().unlock(&password, Channel::Loopback));
         let key = key.transpose()?;
-        context.signing_node()?.set_vault(on, key.as_ref())?;
+        context
+            .signing_node()?
+            .recovery()
+            .set_vault(on, key.as_ref())?;
     }
     let state = context.read_only_node()?.snapshot()?.vault()?;
     let text = match state {

@@ -93,14 +93,16 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     change.css = arguments.css.as_deref().map(read_css).transpose()?;
     change.no_tips = parse::switch(arguments.no_tips, arguments.tips);
     if change != WebsiteChange::default() {
-        node.change_website(change)?;
+        node.website().change(change)?;
     }
     match arguments.action {
         Some(Action::Publish {
             folder,
             keep_updated,
         }) => {
-            let report = node.publish_website(&std::path::absolute(&folder)?, keep_updated)?;
+            let report = node
+                .website()
+                .publish(&std::path::absolute(&folder)?, keep_updated)?;
             for warning in &report.warnings {
                 context.output.say(format_args!("warning: {warning}"));
             }
@@ -129,10 +131,10 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             context.output.answer(&view, text)?;
             return Ok(ExitCode::SUCCESS);
         }
-        Some(Action::Stop) => node.stop_website()?,
-        Some(Action::Reply { reply, remove }) => {
-            node.show_on_website(item_ref::item(node.home(), &reply)?, !remove)?
-        }
+        Some(Action::Stop) => node.website().stop()?,
+        Some(Action::Reply { reply, remove }) => node
+            .website()
+            .show(item_ref::item(node.home(), &reply)?, !remove)?,
         None => {}
     }
     let settings = node.snapshot()?.website()?.unwrap_or_default();

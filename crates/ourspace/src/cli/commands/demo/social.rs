@@ -50,18 +50,19 @@ pub(super) fn play(
         ..Draft::default()
     })?;
     for friend in [teo, ines] {
-        mara.add_friends(&[friend.account()], true)?;
-        friend.add_friends(&[mara.account()], true)?;
+        mara.friends().add(&[friend.account()], true)?;
+        friend.friends().add(&[mara.account()], true)?;
     }
-    let say = |from: &Node, to: Peer, text| from.send_text(to.into(), text, None, None);
+    let say = |from: &Node, to: Peer, text| from.messages().send_text(to.into(), text, None, None);
     let to_mara = Peer::Account(mara.account());
     say(mara, Peer::Account(teo.account()), "How was the trip?")?;
     let mut album = FileOptions::default();
     album.album = Some(1);
     for (name, bytes) in &PICTURES[2..] {
-        teo.send_file(to_mara.into(), name, Cursor::new(bytes), album)?;
+        teo.messages()
+            .send_file(to_mara.into(), name, Cursor::new(bytes), album)?;
     }
-    teo.send_text(
+    teo.messages().send_text(
         to_mara.into(),
         "Three days, and no rain at all!",
         None,
@@ -69,7 +70,8 @@ pub(super) fn play(
     )?;
 
     let group = mara
-        .create_chat("Saturday walk", &[teo.account(), ines.account()])?
+        .chats()
+        .create("Saturday walk", &[teo.account(), ines.account()])?
         .id;
     say(mara, group, "Shall we meet at the station at ten?")?;
     for (member, text) in [
@@ -77,7 +79,7 @@ pub(super) fn play(
         (ines, "@Mara Lindqvist do you still have the map?"),
     ] {
         wait(is_stopped, || Ok(member.snapshot()?.chat(group).is_ok()))?;
-        member.change_chat(group, vec![ChatChange::Join])?;
+        member.chats().change(group, vec![ChatChange::Join])?;
         say(member, group, text)?;
     }
     Ok(())

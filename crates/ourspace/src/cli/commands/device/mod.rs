@@ -76,7 +76,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Command::List => list(context),
         Command::Approve { device } | Command::Deny { device } => {
             let approved = matches!(arguments.command, Command::Approve { .. });
-            context.node()?.approve_device(address(device)?, approved)?;
+            context
+                .node()?
+                .devices()
+                .approve(address(device)?, approved)?;
             list(context)
         }
         Command::Add(arguments) => add::add(arguments, context),

@@ -69,7 +69,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let from = peer(who)?;
             let to = addressee(to)?;
             let node = context.signing_node()?;
-            queued(context, &node.forward_message(from, *id, to)?)?;
+            queued(context, &node.messages().forward(from, *id, to)?)?;
             explain(context, &node)?;
         }
         Some(Action::React { who, id, emoji }) => {
@@ -81,7 +81,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         Some(Action::Settings(options)) => settings(context, peer(&options.who)?, options)?,
         Some(Action::Download { who, id, cancel }) => {
-            let changed = context.node()?.download_file(peer(who)?, *id, !cancel)?;
+            let changed = context
+                .node()?
+                .messages()
+                .download_file(peer(who)?, *id, !cancel)?;
             output.done(&changed, &message(&changed))?;
         }
         Some(Action::Save { who, id, path }) => save(context, peer(who)?, *id, path)?,
@@ -97,7 +100,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             output.answer(&messages, lines(&messages, message, "no results"))?;
         }
         Some(Action::Remove { who }) => {
-            context.node()?.remove_contact(peer(who)?)?;
+            context.node()?.messages().remove_contact(peer(who)?)?;
             changed(context, peer(who)?, "removed")?;
         }
         Some(Action::Delete {
@@ -107,7 +110,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             ..
         }) => change(context, peer(who)?, *id, MessageChange::Delete)?,
         Some(Action::Delete { who, id, .. }) => {
-            context.node()?.delete_messages(peer(who)?, *id)?;
+            context.node()?.messages().delete(peer(who)?, *id)?;
             changed(context, peer(who)?, "deleted from this device")?;
         }
         Some(Action::Status) => {
@@ -142,7 +145,7 @@ fn list(context: &Context, node: &Node, peer: Peer, options: &action::List) -> R
     let text = format::conversation(&snapshot.contact(peer, &status)?, &messages);
     drop(snapshot);
     if options.mark_read && !messages.is_empty() {
-        context.node()?.mark_messages_read(peer)?;
+        context.node()?.messages().mark_read(peer)?;
     }
     context.output.answer(&messages, text)?;
     Ok(())
@@ -154,7 +157,11 @@ fn change(
     id: MessageId,
     change: MessageChange,
 ) -> Result<(), Failure> {
-    let Some(one) = context.signing_node()?.change_message(peer, id, change)? else {
+    let Some(one) = context
+        .signing_node()?
+        .messages()
+        .change(peer, id, change)?
+    else {
         return changed(context, peer, "deleted for everyone");
     };
     context.output.done(&one, &message(&one))?;
@@ -168,7 +175,7 @@ fn settings(context: &Context, peer: Peer, options: &action::Settings) -> Result
     (change.timer, change.draft) = (options.timer, options.draft.clone());
     change.pinned = options.pin;
     change.archived = options.archive;
-    node.change_conversation(peer, &change)?;
+    node.messages().change_conversation(peer, &change)?;
     let one = node.snapshot()?.contact(peer, &Default::default())?;
     let muted = if one.details.muted {
         "muted"
@@ -199,11 +206,11 @@ fn send(
     let node = context.signing_node()?;
     match text {
         Some((text, reply_to)) => {
-            let sent = node.send_text(to, text, reply_to, None)?;
+            let sent = node.messages().send_text(to, text, reply_to, None)?;
             queued(context, &sent)?;
         }
         None => {
-            node.add_contact(to)?;
+            node.messages().add_contact(to)?;
             context.output.done(
                 &node.snapshot()?.contact(to.peer, &Default::default())?,
                 "added",
@@ -243,7 +250,7 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
     let mut last = None;
     for (path, file) in given.file.iter().zip(files) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let sent = node.send_file(to, &name, file, options);
+        let sent = node.messages().send_file(to, &name, file, options);
         if sent.is_err() && last.is_some() {
             context.output.say(format!(
                 "only the files before {} were queued",
@@ -260,7 +267,10 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
         last = Some(sent);
     }
     if let Some(text) = caption {
-        last = Some(node.send_text(to, text, given.reply_to, options.album)?);
+        last = Some(
+            node.messages()
+                .send_text(to, text, given.reply_to, options.album)?,
+        );
     }
     last.iter().try_for_each(|sent| queued(context, sent))?;
     explain(context, &node)
@@ -346,7 +356,7 @@ pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failu
 
 /// The contact that an argument names, also by display name.
 pub(super) fn addressee(context: &Context, node: &Node, who: &str) -> Result<Addressee, Failure> {
-    match node.addressee(who) {
+    match node.messages().addressee(who) {
         Err(error @ MessageError::Target(_)) if is_display_name(who) => {
             // An admin chooses a group's name, so it never wins over a person's.
             let snapshot = node.snapshot()?;
@@ -361,7 +371,7 @@ pub(super) fn addressee(context: &Context, node: &Node, who: &str) -> Result<Add
                 return Ok(group.id.into());
             }
             let account = context.account_named(who, Among::Follows, &error)?;
-            Ok(node.addressee(&account.to_string())?)
+            Ok(node.messages().addressee(&account.to_string())?)
         }
         found => Ok(found?),
     }

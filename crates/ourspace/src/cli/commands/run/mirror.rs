@@ -60,7 +60,8 @@ fn check(node: &Handle) -> Result<HttpsCheck, HostError> {
         let check = node.node().operator()?.check_https()?;
         let https = node
             .node()
-            .hosting()?
+            .hosts()
+            .status()?
             .mirror
             .and_then(|mirror| mirror.https);
         let is_issuing = https.is_some_and(|https| https.is_issuing())
@@ -87,7 +88,7 @@ pub(super) fn report(node: &Handle, is_background: bool, context: &Context) -> R
         Err(_) if node.stop_token().is_cancelled() => return Ok(()),
         check => check?,
     };
-    let mirror = node.node().hosting()?.mirror;
+    let mirror = node.node().hosts().status()?.mirror;
     let https = mirror.as_ref().and_then(|mirror| mirror.https.as_ref());
     // A mirror works without the browser app, so `doctor` accepts that. A club does not.
     let has_app = https.is_some_and(|https| https.app.is_some());
