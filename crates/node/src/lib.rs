@@ -21,10 +21,13 @@
 //! | [`recovery`] | status, backups, repair, guardians and moves |
 //! | [`blog`] | articles and the website |
 //! | `upgrade` | one-time repairs of what earlier releases have stored |
-//! | [`api`] | the facade over all of these |
+//! | `handle` | the `Node`, its `Daemon` and `Snapshot`, and the type of each feature's handle |
+//! | `community_sync` | the exchange of communities with their holders |
+//! | `invitations` | making, managing and accepting links |
+//! | [`api`] | the entry points of all of these |
 //! | [`background`] | the service loops of a running node, which call the facade |
 //!
-//! Below `api`, sequential operations are plain functions that take a [`Home`] and the current
+//! Below `handle`, sequential operations are plain functions that take a [`Home`] and the current
 //! time. They do not access the clock or the terminal, reach the network only through adapters that
 //! they are given, and keep all their state in the store.
 
@@ -33,10 +36,13 @@ pub mod api;
 pub mod background;
 pub mod blog;
 pub mod communities;
+mod community_sync;
 pub mod foreign;
+mod handle;
 pub mod home;
 pub mod hosting;
 pub mod identity;
+mod invitations;
 pub mod messages;
 pub mod payments;
 pub mod people;

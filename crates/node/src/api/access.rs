@@ -5,30 +5,19 @@ use std::path::PathBuf;
 use ourspace_protocol::time::rfc3339;
 use ourspace_wallet::{Mnemonic, SecretKey, keystore, strength::Strength};
 
-use super::node::Node;
-use crate::account::{
-    encryption,
-    retire::{self, RetireError},
-};
 use crate::{
-    account::access::{
-        AccessError, Browser, Channel, LoginView, PAIRING_LIFETIME, Pairing, PhoneView,
-        state::{Credential, State},
+    account::{
+        access::{
+            AccessError, Browser, Channel, LoginView, PAIRING_LIFETIME, Pairing, PhoneView,
+            state::{Credential, State},
+        },
+        encryption,
+        retire::{self, RetireError},
     },
+    handle::{Access, Devices, Node},
     home::disk::{self, Need},
     publishing::attach::random_seed,
 };
-
-#[derive(Clone, Copy, Debug)]
-pub struct Access<'n>(&'n Node);
-
-impl Node {
-    /// Browser logins, phone access and the account password.
-    #[must_use]
-    pub fn access(&self) -> Access<'_> {
-        Access(self)
-    }
-}
 
 impl Access<'_> {
     /// The state of phone access, and the signed-in browsers.
@@ -239,17 +228,6 @@ impl Access<'_> {
     ) -> Result<T, AccessError> {
         disk::make_room(self.0.home().path(), Need::Delete);
         State::update(self.0.home().path(), change).inspect(|_| self.0.refresh_clients())
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Devices<'n>(&'n Node);
-
-impl Node {
-    /// The account's devices.
-    #[must_use]
-    pub fn devices(&self) -> Devices<'_> {
-        Devices(self)
     }
 }
 

@@ -12,6 +12,7 @@ use crate::{
         self, App, AppError, AppGrant, Authorization, Consent, LISTENER, Listener, MAX_FIELD,
         OAuthParams, Outcome, SERVER, STATE, ServerSettings, ServerView, State, digest, invalid,
     },
+    handle::Apps,
     publishing::attach::random_seed,
 };
 
@@ -66,17 +67,6 @@ impl State {
                     && (one.ticket_hash == hash || one.user_code.replace('-', "") == typed)
             })
             .ok_or(AppError::Expired)
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Apps<'n>(&'n Node);
-
-impl Node {
-    /// Apps that sign in with OAuth, and the Mastodon API.
-    #[must_use]
-    pub fn apps(&self) -> Apps<'_> {
-        Apps(self)
     }
 }
 

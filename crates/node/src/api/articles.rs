@@ -14,21 +14,11 @@ use crate::{
         publish::{self, Prepared},
         sources,
     },
+    handle::Articles,
     publishing::compose::Posted,
 };
 
 type Result<T> = std::result::Result<T, ArticleError>;
-
-#[derive(Clone, Copy, Debug)]
-pub struct Articles<'n>(&'n Node);
-
-impl Node {
-    /// Articles and their drafts.
-    #[must_use]
-    pub fn articles(&self) -> Articles<'_> {
-        Articles(self)
-    }
-}
 
 /// Methods fail with an [`ArticleError`], and lose no draft then.
 impl<'n> Articles<'n> {

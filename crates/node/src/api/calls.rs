@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::Node;
 use crate::{
+    handle::Calls,
     hosting::{HostError, client},
     messages::{CallClient, CallError, Instruction},
 };
@@ -44,18 +45,6 @@ impl CallRequest {
                 Self::Act(Instruction { sdp: Some(sdp), .. }) => sdp.is_valid(),
                 _ => true,
             })
-    }
-}
-
-/// The handle from [`Node::calls`].
-#[derive(Clone, Copy, Debug)]
-pub struct Calls<'n>(&'n Node);
-
-impl Node {
-    /// Voice and video calls.
-    #[must_use]
-    pub fn calls(&self) -> Calls<'_> {
-        Calls(self)
     }
 }
 

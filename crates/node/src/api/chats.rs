@@ -5,6 +5,7 @@ use ourspace_protocol::{account::Account, tox::Peer};
 
 use super::{FollowOptions, FollowTarget, FollowsError, Node, Snapshot, Wake};
 use crate::{
+    handle::Chats,
     hosting::client::{self, Host},
     messages::{
         ChatChange, ChatError, ChatState, ChatView, contacts,
@@ -13,17 +14,6 @@ use crate::{
     payments::names::LookupError,
     reading::read::ReadError,
 };
-
-#[derive(Clone, Copy, Debug)]
-pub struct Chats<'n>(&'n Node);
-
-impl Node {
-    /// Group chats. Their messages are those of [`Messages`].
-    #[must_use]
-    pub fn chats(&self) -> Chats<'_> {
-        Chats(self)
-    }
-}
 
 /// Methods fail with a [`ChatError`], and change nothing then.
 impl Chats<'_> {

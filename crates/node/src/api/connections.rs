@@ -17,6 +17,7 @@ use crate::{
         files, people,
         runtime::Authorization,
     },
+    handle::OtherNetworks,
     publishing::compose::ProfileEdit,
     reading::read::ReadError,
     sync::services::Offline,
@@ -24,17 +25,6 @@ use crate::{
 
 /// The outgoing items that [`OtherNetworks::all`](crate::api::OtherNetworks::all) lists.
 const OUTBOX_SHOWN: u32 = 30;
-
-#[derive(Clone, Copy, Debug)]
-pub struct OtherNetworks<'n>(&'n Node);
-
-impl Node {
-    /// Accounts on Bluesky, Mastodon and Nostr.
-    #[must_use]
-    pub fn connections(&self) -> OtherNetworks<'_> {
-        OtherNetworks(self)
-    }
-}
 
 impl<'n> OtherNetworks<'n> {
     pub(super) fn anonymous_client(self, network: Network) -> Result<Client<'n>, ForeignError> {

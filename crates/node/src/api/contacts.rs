@@ -3,8 +3,8 @@
 use ourspace_protocol::time::Millis;
 use ourspace_store::Writer;
 
-use super::{daemon::Wake, node::Node, snapshot::Snapshot};
 use crate::{
+    handle::{AddressBook, Node, daemon::Wake, snapshot::Snapshot},
     identity::Identity,
     people::contacts::{
         AddressBookFile, ContactError, ContactMatch, ContactStatus, ContactView, Identifier,
@@ -12,17 +12,6 @@ use crate::{
     },
     reading::read::ReadError,
 };
-
-#[derive(Clone, Copy, Debug)]
-pub struct AddressBook<'n>(&'n Node);
-
-impl Node {
-    /// The address book, and finding people by it.
-    #[must_use]
-    pub fn address_book(&self) -> AddressBook<'_> {
-        AddressBook(self)
-    }
-}
 
 impl AddressBook<'_> {
     /// Parses an email address or phone number. Without a `region`, that of the user's own number

@@ -13,12 +13,15 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Addressee, FileOptions, Node, Snapshot};
-use crate::home::changes::of_messages;
-use crate::messages::{
-    ChatError, ChatStatus, MAX_TEXT, MessageError, MessageId, MessageView, changes, conversation,
-    files,
-    groups::{Group, manage},
-    history,
+use crate::{
+    handle::Messages,
+    home::changes::of_messages,
+    messages::{
+        ChatError, ChatStatus, MAX_TEXT, MessageError, MessageId, MessageView, changes,
+        conversation, files,
+        groups::{Group, manage},
+        history,
+    },
 };
 
 /// A draft may be longer than a message, so that it can still be split.
@@ -59,17 +62,6 @@ fn find(private: Private<'_>, peer: Peer, id: MessageId) -> Result<StoredMessage
         .message(peer, id)?
         .filter(|one| !one.text.is_empty() && !matches!(one.body, MessageBody::Call(_)))
         .ok_or(MessageError::NotFound)
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Messages<'n>(&'n Node);
-
-impl Node {
-    /// Conversations with people and groups.
-    #[must_use]
-    pub fn messages(&self) -> Messages<'_> {
-        Messages(self)
-    }
 }
 
 /// Methods fail with a [`ChatError`], and change nothing then.

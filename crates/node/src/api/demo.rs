@@ -12,8 +12,9 @@ use ourspace_protocol::{
 use ourspace_store::PrivateNotice;
 use tokio::time::sleep;
 
-use super::{daemon::Wake, node::Node, settings::DEMO_ACCOUNTS};
+use super::settings::DEMO_ACCOUNTS;
 use crate::{
+    handle::{Node, daemon::Wake},
     reading::read::ReadError,
     sync::follows::{self, AccountOptions, FollowError},
 };

@@ -18,6 +18,7 @@ use ourspace_protocol::{
 use super::{FollowTarget, NameQuery, Node, website_urls};
 use crate::{
     blog::website::FEED,
+    handle::Directory,
     hosting::{
         HostCall, HostError,
         client::{self, Host},
@@ -31,19 +32,7 @@ type Result<T> = std::result::Result<T, HostError>;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The handle from [`Node::directory`]. Methods fail with a [`HostError`], and block their thread although they
-/// are `async`.
-#[derive(Clone, Copy, Debug)]
-pub struct Directory<'n>(&'n Node);
-
-impl Node {
-    /// The directories of the user's mirrors.
-    #[must_use]
-    pub fn directory(&self) -> Directory<'_> {
-        Directory(self)
-    }
-}
-
+/// Methods fail with a [`HostError`], and block their thread although they are `async`.
 impl Directory<'_> {
     fn mirrors(self) -> Result<Vec<Host>> {
         let mut all = client::hosts(&self.0.home().store().read()?)?;

@@ -7,8 +7,7 @@ use ourspace_protocol::account::Account;
 use ourspace_store::KnownName;
 use ourspace_text::fold::fold;
 
-use super::snapshot::Snapshot;
-use crate::reading::read::ReadError;
+use crate::{handle::snapshot::Snapshot, reading::read::ReadError};
 
 /// The most strangers whose names are compared.
 const MAX_STRANGERS: usize = 500;

@@ -5,6 +5,7 @@ use ourspace_protocol::feed::model::{Target, canonical};
 
 use super::{Node, Snapshot};
 use crate::{
+    handle::CustomFeeds,
     people::{
         feeds::{self, FIELD, Feed, FeedChange, FeedError, MAX_NAME_CHARS},
         moderation::lists,
@@ -37,17 +38,6 @@ fn posts(items: &[Target]) -> Result<Vec<PostId>, FeedError> {
         }
     }
     Ok(posts)
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct CustomFeeds<'n>(&'n Node);
-
-impl Node {
-    /// Custom timelines and lists.
-    #[must_use]
-    pub fn custom_feeds(&self) -> CustomFeeds<'_> {
-        CustomFeeds(self)
-    }
 }
 
 /// Methods fail with a [`FeedError`], and change nothing then.

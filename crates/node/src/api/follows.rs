@@ -9,13 +9,11 @@ use ourspace_protocol::{
 };
 use ourspace_store::StoreError;
 
-use super::{
-    daemon::Wake,
-    node::Node,
-    target::{FollowTarget, Who},
-};
+use super::target::{FollowTarget, Who};
+
 use crate::{
     foreign::{ForeignError, Network},
+    handle::{Node, daemon::Wake},
     home::{
         HomeError,
         disk::{self, Need},
@@ -24,6 +22,7 @@ use crate::{
         names::{LookupError, Source, cache, check, sources::Lookup},
         warning::Warning,
     },
+    people::friends::FriendError,
     sync::{
         follows::{self, AccountOptions, FollowError},
         mirror::{self, MirrorError},
@@ -31,8 +30,6 @@ use crate::{
         webfeeds::{self, WebFeedError, WebFeedOptions, handles},
     },
 };
-
-use crate::people::friends::FriendError;
 
 /// A follow could not be started, changed or ended.
 #[derive(Debug, thiserror::Error)]

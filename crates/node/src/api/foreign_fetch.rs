@@ -5,9 +5,9 @@ use std::{sync::Arc, thread, time::Duration};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 
 use super::Node;
-use super::connections::OtherNetworks;
 use crate::{
     foreign::{ForeignError, Network, RemoteFile, files, ingest::Purpose, outbox::Outgoing, poll},
+    handle::OtherNetworks,
     reading::read::ReadError,
 };
 

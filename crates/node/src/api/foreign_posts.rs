@@ -148,7 +148,7 @@ impl Snapshot<'_> {
     }
 
     /// Adds the servers' counts, and the user's reactions through a connected account.
-    pub(super) fn with_remote_reactions(
+    pub(crate) fn with_remote_reactions(
         &self,
         post: PostId,
         mut echo: Echo,

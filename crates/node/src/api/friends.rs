@@ -5,8 +5,9 @@ use ourspace_protocol::account::Account;
 use ourspace_store::EventAnswer;
 
 use super::{FollowTarget, FollowsError, LookError, Node, Otherwise, Snapshot, Wake};
-use crate::home::catch_up::CatchUp;
 use crate::{
+    handle::Friends,
+    home::catch_up::CatchUp,
     people::friends::{
         AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
         manage, receive, relay, roster, share, view,
@@ -14,17 +15,6 @@ use crate::{
     reading::read::ReadError,
     sync::network::NodeEvent,
 };
-
-#[derive(Clone, Copy, Debug)]
-pub struct Friends<'n>(&'n Node);
-
-impl Node {
-    /// Friends and audiences.
-    #[must_use]
-    pub fn friends(&self) -> Friends<'_> {
-        Friends(self)
-    }
-}
 
 /// Methods fail with a [`FriendError`], and change nothing then.
 impl Friends<'_> {
@@ -170,7 +160,7 @@ impl Friends<'_> {
         }
     }
 
-    pub(super) fn changed(self, result: Result<(), FriendError>) -> Result<(), FriendError> {
+    pub(crate) fn changed(self, result: Result<(), FriendError>) -> Result<(), FriendError> {
         result.inspect(|()| {
             self.0.daemon().wake(Wake::Changed);
             self.0.refresh_clients();

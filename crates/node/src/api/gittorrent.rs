@@ -2,8 +2,8 @@
 
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 
-use super::{node::Node, snapshot::Snapshot};
 use crate::{
+    handle::{Node, snapshot::Snapshot},
     reading::read::ReadError,
     sync::{
         addresses::{FeedAddress, addresses},

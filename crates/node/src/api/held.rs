@@ -14,6 +14,7 @@ use crate::{
     account::held::{self, Held},
     blog::articles::{ArticleError, drafts},
     foreign::connection::Connection,
+    handle::HeldItems,
     home::held::{release_payment, waiting_posts},
     identity::{IdentityError, restore_guard},
     messages::{changes, groups::Group, view},
@@ -67,18 +68,6 @@ pub enum HeldError {
     /// See [`IdentityError`].
     #[error(transparent)]
     Identity(#[from] IdentityError),
-}
-
-/// The held items of a node whose data directory is open for writing.
-#[derive(Clone, Copy, Debug)]
-pub struct HeldItems<'n>(&'n Node);
-
-impl Node {
-    /// What waits for review after a restore.
-    #[must_use]
-    pub fn held(&self) -> HeldItems<'_> {
-        HeldItems(self)
-    }
 }
 
 /// Methods fail with a [`HeldError`].

@@ -14,9 +14,9 @@ use ourspace_protocol::{
 };
 use serde::de::DeserializeOwned;
 
-use super::hosts::Hosts;
 use super::{Node, Wake};
 use crate::{
+    handle::{Hosts, Mirror},
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostingView, HttpsStatus, NodeAddresses,
         backup_files::Backups,
@@ -112,17 +112,6 @@ impl Hosts<'_> {
         })?;
         self.0.daemon().wake(Wake::Changed);
         Ok(())
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Mirror<'n>(&'n Node);
-
-impl Node {
-    /// On a mirror: its users, and their requests.
-    #[must_use]
-    pub fn mirror(&self) -> Mirror<'_> {
-        Mirror(self)
     }
 }
 

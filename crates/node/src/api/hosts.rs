@@ -13,6 +13,7 @@ use super::{Node, Wake};
 use crate::{
     account::{self, Origin},
     blog::website::hosted,
+    handle::Hosts,
     home::catch_up::transitions,
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostView, MirrorOffer, NewHost, NodeAddresses,
@@ -26,20 +27,9 @@ use crate::{
 
 type Result<T> = std::result::Result<T, HostError>;
 
-/// The handle from [`Node::hosts`]. Methods fail with a [`HostError`]. The `async` ones block too, so
-/// [offload](ourspace_platform::task::offload) them.
-#[derive(Clone, Copy, Debug)]
-pub struct Hosts<'n>(&'n Node);
-
 impl Node {
-    /// The mirrors that this device uses.
-    #[must_use]
-    pub fn hosts(&self) -> Hosts<'_> {
-        Hosts(self)
-    }
-
     /// Dials the peers of an invite link, and has the mirror do so if nothing else can be reached.
-    pub(super) fn dial_link(&self, peers: &[Address]) {
+    pub(crate) fn dial_link(&self, peers: &[Address]) {
         self.daemon().dial(peers.to_vec());
         if !peers.is_empty()
             && let Ok(host) = self.hosts().gateway()
@@ -53,6 +43,7 @@ impl Node {
     }
 }
 
+/// Methods fail with a [`HostError`]. The `async` ones block too, so [offload](ourspace_platform::task::offload) them.
 impl Hosts<'_> {
     fn all(self) -> Result<Vec<Host>> {
         self.0.require_mirror(false)?;
@@ -193,7 +184,7 @@ impl Hosts<'_> {
     }
 
     /// Asks a mirror for what the user may do there: their guests, and their role.
-    pub(super) async fn refresh(self, id: &str) -> Result<()> {
+    pub(crate) async fn refresh(self, id: &str) -> Result<()> {
         let host = self.one(Some(id))?;
         let (request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
         let response = self.0.send_to_host(&host, &request).await?;
@@ -294,12 +285,12 @@ impl Hosts<'_> {
     }
 
     /// Whether a mirror hosts the user, as far as this device knows.
-    pub(super) fn has_active(self) -> Result<bool> {
+    pub(crate) fn has_active(self) -> Result<bool> {
         Ok(self.all()?.iter().any(Host::is_active))
     }
 
     /// Pairs by the guest code of an invitation, or by that of the link for a mirror's operator.
-    pub(super) async fn add_as_guest(self, code: &str, replace: bool) -> Result<()> {
+    pub(crate) async fn add_as_guest(self, code: &str, replace: bool) -> Result<()> {
         let choices = NewHost {
             contacts: true,
             backup: self.suggests_backup()?,
@@ -311,7 +302,7 @@ impl Hosts<'_> {
 
     /// The mirror of a guest code, if this device has lost all of its own. The browser app cannot do without one,
     /// so it is also offered there if an acceptance `is_waiting` without any.
-    pub(super) fn offer(self, code: &PairingCode, is_waiting: bool) -> Result<Option<MirrorOffer>> {
+    pub(crate) fn offer(self, code: &PairingCode, is_waiting: bool) -> Result<Option<MirrorOffer>> {
         let all = self.all()?;
         let is_lost =
             |host: &Host| !host.is_active() || host.is_unreachable() && host.peer != code.peer;
@@ -323,7 +314,7 @@ impl Hosts<'_> {
     }
 
     /// The mirror of a guest code, if this device has none.
-    pub(super) fn place(self, code: &PairingCode) -> Result<Option<MirrorOffer>> {
+    pub(crate) fn place(self, code: &PairingCode) -> Result<Option<MirrorOffer>> {
         let is_free = self.all()?.is_empty() && !self.0.home().is_tor_only()?;
         Ok(is_free.then(|| MirrorOffer::of(code)))
     }

@@ -11,15 +11,14 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Contact, ContactState, FileState, StoreError, StoredMessage, Writer};
 
-use super::conversations::Messages;
 use super::{FollowTarget, Node, Snapshot, Wake};
-use crate::messages::requests;
 use crate::{
+    handle::Messages,
     messages::{
         ChatState, ChatStatus, ContactView, Inputs, MessageError, MessageId, MessageView, OpenFile,
         contacts,
         conversation::{self, Conversation},
-        files, service, view,
+        files, requests, service, view,
     },
     reading::read::ReadError,
 };
@@ -263,7 +262,7 @@ impl Messages<'_> {
         Ok(value)
     }
 
-    pub(super) fn write<T, E: From<MessageError> + From<StoreError>>(
+    pub(crate) fn write<T, E: From<MessageError> + From<StoreError>>(
         self,
         job: impl FnOnce(&Writer<'_>) -> Result<T, E>,
     ) -> Result<T, E> {

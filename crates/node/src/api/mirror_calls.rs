@@ -9,8 +9,8 @@ use ourspace_protocol::host::{
 };
 
 use super::Node;
-use super::hosting::Mirror;
 use crate::{
+    handle::Mirror,
     hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, TurnServer, calls, communities},
     identity::Identity,
 };

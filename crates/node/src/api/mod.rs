@@ -18,7 +18,6 @@ mod connections;
 mod contacts;
 mod conversation_events;
 mod conversations;
-mod daemon;
 mod demo;
 mod details;
 mod directory;
@@ -39,14 +38,12 @@ mod hosted_sites;
 mod hosting;
 mod hosts;
 mod import;
-pub(crate) mod invitations;
 mod messages;
 mod mirror_calls;
 mod mirror_restore;
 mod moderation;
 mod mute_rules;
 mod names;
-mod node;
 mod nostr;
 mod notifications;
 mod numeric_ids;
@@ -73,7 +70,6 @@ mod recovery;
 mod responses;
 mod search_query;
 pub mod settings;
-mod snapshot;
 mod starter_packs;
 mod suggestions;
 mod target;
@@ -86,60 +82,45 @@ pub(crate) mod website;
 mod website_urls;
 
 pub use self::{
-    access::Access,
-    access::Devices,
-    apps::Apps,
-    articles::Articles,
-    calls::{CallRequest, Calls},
-    chats::Chats,
-    communities::Communities,
-    connections::OtherNetworks,
-    contacts::AddressBook,
-    conversations::Messages,
-    feeds::CustomFeeds,
-    friends::Friends,
+    calls::CallRequest,
     hosted_sites::{HostedPage, HostedSites},
-    hosting::Mirror,
-    hosts::Hosts,
     mirror_restore::{MirrorRestore, NodeRunner},
-    moderation::Moderation,
-    names::Names,
-    numeric_ids::NumericIds,
     operator::Operator,
-    payment_steps::Payments,
-    phone_alerts::Alerts,
-    phone_link::{PhoneLink, PhoneLinkView, join_by_link},
-    phrases::PendingPhrases,
-    recovery::Recovery,
-    tokens::Tokens,
-    website::Site,
+    phone_link::{PhoneLinkView, join_by_link},
 };
-pub use crate::identity::vault::VaultState;
 pub use crate::people::events::EventError;
+pub use crate::{
+    handle::{
+        Access, AddressBook, Alerts, Apps, Articles, Calls, Chats, Communities, CustomFeeds,
+        Devices, Directory, Friends, HeldItems, Hosts, Invitations, Messages, Mirror, Moderation,
+        Names, Node, NostrAccount, NumericIds, OtherNetworks, OwnFeed, Payments, PendingPhrases,
+        PhoneLink, Recovery, Site, Tokens,
+        daemon::{Daemon, NetworkView, PeerView, Wake},
+        snapshot::Snapshot,
+    },
+    identity::vault::VaultState,
+    invitations::{
+        InvitationError, InvitationState, InvitationView, LinkOptions, LinkRequest, NewInvitation,
+        OpenLink,
+    },
+};
 pub use composer::{Composer, PostOptions};
 pub use conversation_events::{ConversationEvent, Occurrence};
 pub use conversations::{ConversationChange, MessageChange};
-pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use details::{
     Author, Counts, NotificationDetails, OwnReactions, PostDetails, ReplyDetails, ThreadDetails,
 };
-pub use directory::Directory;
 pub use display_names::NameQuery;
 pub use display_names::{Among, DisplayNameError};
 pub use events::{EventView, Guest, GuestCounts};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
-pub use held::{HeldError, HeldItem, HeldItems, HeldView};
+pub use held::{HeldError, HeldItem, HeldView};
 pub use import::{Imported, ReviewedImport};
-pub use invitations::{
-    InvitationError, InvitationState, InvitationView, Invitations, LinkOptions, LinkRequest,
-    NewInvitation, OpenLink,
-};
 pub use messages::{Addressee, FileOptions};
 pub use moderation::ModerationError;
 pub use mute_rules::{MuteKind, MuteRule};
 pub use names::{ClaimError, NamedInvite, NamedProfile};
-pub use node::Node;
 pub use notifications::Notification;
 pub use numeric_ids::{Authors, Entity, IdRange, Unnumbered};
 pub use options::{Preferences, PreferencesChange};
@@ -147,7 +128,7 @@ pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
-pub use own_feed::{NOT_CAUGHT_UP, Otherwise, OwnFeed};
+pub use own_feed::{NOT_CAUGHT_UP, Otherwise};
 pub use payment_notices::NotedPayment;
 pub use podcast::PodcastFiles;
 pub use posts::{Reaction, ReactionError};
@@ -157,7 +138,6 @@ pub use public::{Content, FindError, Found, PublicFiles, Resource};
 pub use public_server::PublicServerView;
 pub use read_position::{ReadPosition, Visit};
 pub use responses::{Reactor, Reactors, VoteError};
-pub use snapshot::Snapshot;
 pub use starter_packs::{PackError, SharedPack};
 pub use suggestions::{LookError, NamedAccount, SuggestedAccount, SuggestionGroup};
 pub use target::{FollowTarget, TargetError, Who};
@@ -171,4 +151,3 @@ pub use crate::people::moderation::{
     block_lists::{Listing, Subject},
     lists::{LIST_MEMBERS, LIST_NAME_CHARS, Lists},
 };
-pub use nostr::NostrAccount;

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
 use ourspace_store::{Muted, StoreError};
 
-use super::{daemon::Wake, node::Node, snapshot::Snapshot};
 use crate::{
     communities::items::refresh_author,
+    handle::{Moderation, Node, daemon::Wake, snapshot::Snapshot},
     home::HomeError,
     people::moderation::{
         block_lists::{self, Listing, Subject},
@@ -41,17 +41,6 @@ pub enum ModerationError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Moderation<'n>(&'n Node);
-
-impl Node {
-    /// Mutes, blocks and block lists.
-    #[must_use]
-    pub fn moderation(&self) -> Moderation<'_> {
-        Moderation(self)
-    }
 }
 
 impl Moderation<'_> {

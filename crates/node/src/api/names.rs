@@ -7,12 +7,9 @@ use ourspace_protocol::{account::Account, feed::model::Profile, name::Name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{
-    node::Node,
-    snapshot::Snapshot,
-    target::{FollowTarget, Who},
-};
+use super::target::{FollowTarget, Who};
 use crate::{
+    handle::{Names, Node, snapshot::Snapshot},
     home::HomeError,
     payments::{
         chains::{self, ChainsError},
@@ -81,10 +78,6 @@ impl From<HomeError> for ClaimError {
     }
 }
 
-/// The lookups of names, in the form that the browser app can run. They block their thread, although they are `async`.
-#[derive(Clone, Copy, Debug)]
-pub struct Names<'n>(&'n Node);
-
 impl Names<'_> {
     /// See [`Names::check_name`](crate::api::Names::check_name).
     pub async fn check(self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
@@ -120,14 +113,6 @@ impl Names<'_> {
     pub fn ens_host(self) -> Result<Option<String>, LookupError> {
         let all = chains::all(&self.0.home().store().read()?)?;
         Ok(chains::with_ens(&all).map(|chain| chain.view().rpc_host))
-    }
-}
-
-impl Node {
-    /// The lookups of names.
-    #[must_use]
-    pub fn names(&self) -> Names<'_> {
-        Names(self)
     }
 }
 

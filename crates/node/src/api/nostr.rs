@@ -10,19 +10,10 @@ use ourspace_store::{Private, StoreError};
 use serde_json::Value;
 
 use super::Node;
-use crate::foreign::{ForeignError, ListKind, ListVersion, Network, connection::Connection, poll};
-
-/// The connected Nostr account, from [`Node::nostr`].
-#[derive(Clone, Copy, Debug)]
-pub struct NostrAccount<'n>(&'n Node);
-
-impl Node {
-    /// The connected Nostr account.
-    #[must_use]
-    pub fn nostr(&self) -> NostrAccount<'_> {
-        NostrAccount(self)
-    }
-}
+use crate::{
+    foreign::{ForeignError, ListKind, ListVersion, Network, connection::Connection, poll},
+    handle::NostrAccount,
+};
 
 fn summary(profile: &Version) -> String {
     let parse = |text: &str| serde_json::from_str::<Value>(text).unwrap_or_default();

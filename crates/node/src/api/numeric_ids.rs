@@ -11,7 +11,7 @@ use ourspace_store::Hit;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot};
-use crate::reading::read::ReadError;
+use crate::{handle::NumericIds, reading::read::ReadError};
 
 /// Something that has a numeric ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -67,17 +67,6 @@ impl Entity {
             Self::Post(account, id) => (account.0.into(), id.0.into()),
             other => (Vec::new(), canonical(other).into_bytes()),
         }
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct NumericIds<'n>(&'n Node);
-
-impl Node {
-    /// The numeric IDs that Mastodon apps need.
-    #[must_use]
-    pub fn numeric_ids(&self) -> NumericIds<'_> {
-        NumericIds(self)
     }
 }
 

@@ -12,6 +12,7 @@ use ourspace_store::Reader;
 
 use super::{Node, Wake};
 use crate::{
+    handle::OwnFeed,
     home::catch_up::CatchUp,
     hosting::{HostCall, HostError, NodeAddresses, Witnesses, client},
     identity::{
@@ -43,25 +44,13 @@ pub enum Otherwise {
     Send,
 }
 
-/// The handle from [`Node::own_feed`]. Its `async` methods block too, so
-/// [offload](ourspace_platform::task::offload) them. A command must not hold the write lock.
-#[derive(Clone, Copy, Debug)]
-pub struct OwnFeed<'n>(&'n Node);
-
 /// The peers to query, and whether a post has to wait for their response.
 struct Plan {
     witnesses: Witnesses,
     needs_witness: bool,
 }
 
-impl Node {
-    /// The user's feed, as their other devices have changed it.
-    #[must_use]
-    pub fn own_feed(&self) -> OwnFeed<'_> {
-        OwnFeed(self)
-    }
-}
-
+/// Its `async` methods block too, so [offload](ourspace_platform::task::offload) them. A command must not hold the write lock.
 impl OwnFeed<'_> {
     fn plan(self, reader: &Reader<'_>) -> Result<Plan, HostError> {
         let own = self.0.account();

@@ -6,9 +6,9 @@ use ourspace_protocol::{feed::clean, limits, payment::Tip, time::Millis};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::payment_steps::Payments;
 use super::{Node, Snapshot, Wake};
 use crate::{
+    handle::Payments,
     payments::{PayError, Payment, PaymentView, Status, claim::Claim, ledger, tips},
     people::friends::{FriendError, payment_notice, session},
     reading::read::ReadError,

@@ -5,35 +5,24 @@ use std::time::{Duration, Instant};
 use ourspace_protocol::{backoff::Backoff, payment::TxHash};
 
 use super::{
-    daemon::Wake,
-    node::Node,
     settings::DEMO_ACCOUNTS,
     target::{Who, payment_link},
 };
-use crate::payments::{
-    PayError, PayRequest, Payment, Status, Wallet, balances,
-    chains::{self, Chain, ChainEdit, ChainsError},
-    external, ledger,
-    quote::{self, Payee},
-    tips, track,
+use crate::{
+    handle::{Node, Payments, daemon::Wake},
+    payments::{
+        PayError, PayRequest, Payment, Status, Wallet, balances,
+        chains::{self, Chain, ChainEdit, ChainsError},
+        external, ledger,
+        quote::{self, Payee},
+        tips, track,
+    },
 };
 
 type Result<T> = std::result::Result<T, PayError>;
 
 /// The first and the longest pause between two checks of a pending payment.
 const POLL: Backoff = Backoff::from_millis(2, 2_000);
-
-/// The handle for payments, from [`Node::payments`].
-#[derive(Clone, Copy, Debug)]
-pub struct Payments<'n>(&'n Node);
-
-impl Node {
-    /// The steps of a payment that wait for a chain.
-    #[must_use]
-    pub fn payments(&self) -> Payments<'_> {
-        Payments(self)
-    }
-}
 
 impl Payments<'_> {
     /// Whether the user has used a payment feature. Until then, no endpoint is asked without their action.

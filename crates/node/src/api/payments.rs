@@ -12,9 +12,9 @@ use ourspace_protocol::{
 };
 use ourspace_wallet::SecretKey;
 
-use super::payment_steps::Payments;
-use super::{node::Node, public::PublicFiles, snapshot::Snapshot, target::payment_link};
+use super::{public::PublicFiles, target::payment_link};
 use crate::{
+    handle::{Node, Payments, snapshot::Snapshot},
     payments::{
         Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Wallet,
         chains::{self, Chain, ChainEdit, ChainsError},

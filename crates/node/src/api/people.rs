@@ -9,8 +9,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Circle, Follow, Suggestion, WebFeed};
 
-use super::snapshot::Snapshot;
-use crate::reading::read::ReadError;
+use crate::{handle::snapshot::Snapshot, reading::read::ReadError};
 
 impl Snapshot<'_> {
     /// An account's profile; empty if its feed is not stored.

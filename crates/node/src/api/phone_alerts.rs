@@ -4,6 +4,7 @@ use ourspace_protocol::host::alerts::{MAX_BROWSERS, Subscription};
 
 use super::{Node, Wake};
 use crate::{
+    handle::Alerts,
     hosting::{
         AlertsView, HostCall, HostError, PushResponse,
         alert_subject::Subject,
@@ -18,17 +19,6 @@ const MAX_UNREAD: usize = 2_000;
 
 /// The setting with the last count of unread items, so that a restart neither repeats nor skips an alert.
 pub(crate) const UNREAD: &str = "alerts.unread";
-
-#[derive(Clone, Copy, Debug)]
-pub struct Alerts<'n>(&'n Node);
-
-impl Node {
-    /// Alerts on the user's phone.
-    #[must_use]
-    pub fn alerts(&self) -> Alerts<'_> {
-        Alerts(self)
-    }
-}
 
 impl Alerts<'_> {
     /// The state of phone alerts.

@@ -24,6 +24,7 @@ use crate::{
         self,
         devices::{self, Consent, DevicesError},
     },
+    handle::PhoneLink,
     home::Home,
     hosting::{
         self, HostCall, HostError, NodeAddresses,
@@ -76,18 +77,7 @@ impl Pending {
     }
 }
 
-/// The handle from [`Node::phone_link`]. Its `async` methods also block their thread.
-#[derive(Clone, Copy, Debug)]
-pub struct PhoneLink<'n>(&'n Node);
-
-impl Node {
-    /// Links a phone to this account.
-    #[must_use]
-    pub fn phone_link(&self) -> PhoneLink<'_> {
-        PhoneLink(self)
-    }
-}
-
+/// Its `async` methods also block their thread.
 impl PhoneLink<'_> {
     fn pending(self) -> Result<Option<Pending>> {
         Ok(self.0.home().store().read()?.setting(PENDING)?)

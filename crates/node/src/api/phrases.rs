@@ -7,19 +7,9 @@ use ourspace_wallet::{Mnemonic, SecretKey};
 use super::Node;
 use crate::{
     account::phrases::{self, Phrases},
+    handle::{PendingPhrases, PhraseSteps},
     home::HomeError,
 };
-
-#[derive(Clone, Copy, Debug)]
-pub struct PendingPhrases<'n>(&'n Node);
-
-impl Node {
-    /// The recovery and successor phrases, until they are written down.
-    #[must_use]
-    pub fn phrases(&self) -> PendingPhrases<'_> {
-        PendingPhrases(self)
-    }
-}
 
 /// Methods fail with a [`HomeError`].
 impl PendingPhrases<'_> {
@@ -53,18 +43,7 @@ impl PendingPhrases<'_> {
     }
 }
 
-impl Node {
-    /// Saves the phrases one at a time.
-    #[must_use]
-    pub fn phrase_steps(&self) -> PhraseSteps<'_> {
-        PhraseSteps(self)
-    }
-}
-
-/// The handle from [`Node::phrase_steps`]. The recovery phrase comes first, and the successor phrase can wait.
-#[derive(Clone, Copy, Debug)]
-pub struct PhraseSteps<'n>(&'n Node);
-
+/// The recovery phrase comes first, and the successor phrase can wait.
 impl PhraseSteps<'_> {
     /// Whether a phrase has yet to be saved.
     pub fn has_next(self) -> Result<bool, HomeError> {

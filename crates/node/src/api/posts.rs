@@ -8,10 +8,10 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-use super::{daemon::Wake, node::Node};
 use crate::{
     blog::website::FEED,
     foreign::{Network, outbox},
+    handle::{Node, daemon::Wake},
     home::HomeError,
     publishing::{
         compose::{self, Draft, Edit, EditOptions, Posted, ProfileEdit, Relation, Syntax},

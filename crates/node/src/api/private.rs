@@ -40,7 +40,7 @@ pub struct EncryptedFile {
 
 impl Snapshot<'_> {
     /// Runs a query on the private tables, unless they are hidden.
-    pub(super) fn private<T: Default>(
+    pub(crate) fn private<T: Default>(
         &self,
         query: impl FnOnce(Private<'_>) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
@@ -50,11 +50,11 @@ impl Snapshot<'_> {
         }
     }
 
-    pub(super) fn private_item(&self, id: PostId) -> Result<Option<PrivateItem>, StoreError> {
+    pub(crate) fn private_item(&self, id: PostId) -> Result<Option<PrivateItem>, StoreError> {
         self.private(|private| private.item(id))
     }
 
-    pub(super) fn private_file(
+    pub(crate) fn private_file(
         &self,
         account: Account,
         path: &str,
@@ -121,7 +121,7 @@ impl Snapshot<'_> {
             .is_some_and(|row| row.item.more.contains_key(crate::publishing::polls::VOTE)))
     }
 
-    pub(super) fn private_reactions(&self, post: PostId) -> Result<Echo, ReadError> {
+    pub(crate) fn private_reactions(&self, post: PostId) -> Result<Echo, ReadError> {
         let mut echo = Echo::default();
         let mut fans = BTreeSet::new();
         for ((author, id), is_reply) in self.private(|private| private.reactions(post))? {

@@ -5,8 +5,8 @@ use std::collections::{HashMap, hash_map::Entry};
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use serde::{Deserialize, Serialize};
 
-use super::{node::Node, snapshot::Snapshot};
 use crate::{
+    handle::{Node, snapshot::Snapshot},
     reading::read::ReadError,
     sync::{follows::mark_read, notices},
 };

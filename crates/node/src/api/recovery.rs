@@ -3,10 +3,10 @@
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_wallet::{Mnemonic, SecretKey};
 
-use super::access::Devices;
 use super::{Node, Snapshot, Wake};
 use crate::{
     account::devices::{self, DevicesError},
+    handle::{Devices, Recovery},
     identity::vault::{self, VaultState},
     people::friends::{FriendError, manage, own_state, session},
     publishing::publish::PublishError,
@@ -22,17 +22,6 @@ use crate::{
         repair::{self, RepairError, Repaired},
     },
 };
-
-#[derive(Clone, Copy, Debug)]
-pub struct Recovery<'n>(&'n Node);
-
-impl Node {
-    /// Moves, guardians, the vault, automatic backups and repairs.
-    #[must_use]
-    pub fn recovery(&self) -> Recovery<'_> {
-        Recovery(self)
-    }
-}
 
 /// Each method fails with the error that it returns, and changes nothing then.
 impl Recovery<'_> {

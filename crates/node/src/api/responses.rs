@@ -274,7 +274,7 @@ impl Snapshot<'_> {
     }
 
     /// The number of direct replies that were not allowed.
-    pub(super) fn rejected_replies(&self, post: PostId) -> Result<u64, ReadError> {
+    pub(crate) fn rejected_replies(&self, post: PostId) -> Result<u64, ReadError> {
         let mut count = 0;
         if self.limits_replies(post)? {
             for ((author, _), reason) in self.responses(post)? {

@@ -9,8 +9,8 @@ use ourspace_protocol::account::Account;
 use ourspace_store::StoreError;
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::snapshot::Snapshot;
 use crate::{
+    handle::snapshot::Snapshot,
     home::{Home, HomeError},
     reading::read::ReadError,
 };

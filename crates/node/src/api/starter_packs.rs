@@ -4,8 +4,9 @@ use ourspace_protocol::{account::Account, feed::model::ItemId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{daemon::Wake, follows::FollowsError, node::Node, snapshot::Snapshot};
+use super::follows::FollowsError;
 use crate::{
+    handle::{Node, daemon::Wake, snapshot::Snapshot},
     people::{
         preview::{Depth, PreviewError},
         starter_pack::{self, MAX_MEMBERS, Member, StarterPack, TAG},

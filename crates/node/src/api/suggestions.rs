@@ -6,11 +6,10 @@ use serde::Serialize;
 
 use super::{
     Subject,
-    node::Node,
-    snapshot::Snapshot,
     target::{FollowTarget, Who},
 };
 use crate::{
+    handle::{Node, snapshot::Snapshot},
     payments::names::LookupError,
     people::preview::{Depth, PreviewError, PreviewView},
     reading::{

@@ -8,9 +8,9 @@ use ourspace_store::{StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::node::Node;
 use crate::{
     account::apps::{self, AppGrant},
+    handle::{Node, Tokens},
     home::HomeError,
     recovery::backup::TOKENS,
 };
@@ -173,17 +173,6 @@ impl Token {
             suspended: self.suspended,
             token: None,
         }
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Tokens<'n>(&'n Node);
-
-impl Node {
-    /// API tokens.
-    #[must_use]
-    pub fn tokens(&self) -> Tokens<'_> {
-        Tokens(self)
     }
 }
 

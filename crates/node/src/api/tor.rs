@@ -2,8 +2,8 @@
 
 use ourspace_protocol::seams::TorState;
 
-use super::{node::Node, snapshot::Snapshot};
 use crate::{
+    handle::{Node, snapshot::Snapshot},
     home::TOR_ONLY,
     reading::read::ReadError,
     sync::{

@@ -29,6 +29,7 @@ use crate::{
             hosted::Hosted, settings::MAX_REPLIES, write,
         },
     },
+    handle::Site,
     home::Home,
     hosting::client,
     publishing::site,
@@ -129,17 +130,6 @@ pub(super) fn own_url(home: &Home, reader: &Reader<'_>) -> Result<Option<String>
         .map(|settings| settings.url)
         .filter(|url| !url.is_empty());
     Ok(url.or(Hosted::of(&reader.feed(own)?.profile()?).url))
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Site<'n>(&'n Node);
-
-impl Node {
-    /// The user's website.
-    #[must_use]
-    pub fn website(&self) -> Site<'_> {
-        Site(self)
-    }
 }
 
 /// Methods fail with a [`WebsiteError`].

@@ -12,10 +12,8 @@ use tokio::{sync::watch, time::sleep};
 
 use super::run_offloaded;
 use crate::{
-    api::{
-        Node,
-        communities::{peers::Holder, sync::Session},
-    },
+    api::Node,
+    community_sync::{peers::Holder, sync::Session},
     hosting::{HostCall, HostError},
 };
 

@@ -1,21 +1,8 @@
 //! Communities (spec 19): founding, moderating and leaving them. [`Composer`](super::Composer) posts in one, and
 //! [`Invitations`](super::Invitations) makes and accepts its links.
-//!
-//! ```text
-//! read       what a snapshot shows of them
-//! peers      the peers that a device syncs them with
-//! sync       the session with one of those
-//! exchange   the exchange of one community's entries in it
-//! files      the exchange of files
-//! serve      the answers to other devices
-//! ```
+//! `read` is what a snapshot shows of them, and `community_sync` exchanges their entries.
 
-mod exchange;
-mod files;
-pub(crate) mod peers;
 mod read;
-mod serve;
-pub(crate) mod sync;
 
 use ourspace_e2ee::{
     community::{Body, Presence},
@@ -38,6 +25,7 @@ use crate::{
         keys::Rotation,
         membership::{self, Membership, id_of},
     },
+    handle::Communities,
     hosting::{HostCall, HostError, NodeAddresses, client},
     identity::Identity,
     messages::groups::manage::shrink,
@@ -54,22 +42,11 @@ const REPORTED_TO: usize = 3;
 /// How long a device tries to deliver the last entries of a user who has left.
 const FAREWELL_TIME: Millis = 7 * 86_400_000;
 
-/// The handle from [`Node::communities`]. Methods fail with a [`CommunityError`], and take the write lock only
-/// briefly, so the data directory may be open for reading only.
-#[derive(Clone, Copy, Debug)]
-pub struct Communities<'n>(&'n Node);
-
-impl Node {
-    /// Founds, moderates and leaves communities.
-    #[must_use]
-    pub fn communities(&self) -> Communities<'_> {
-        Communities(self)
-    }
-}
-
+/// Methods fail with a [`CommunityError`], and take the write lock only briefly,
+/// so the data directory may be open for reading only.
 impl Communities<'_> {
     /// Runs a transaction, and tells the running node and its clients.
-    pub(super) fn write<T>(self, job: impl FnOnce(&Writer<'_>) -> Result<T>) -> Result<T> {
+    pub(crate) fn write<T>(self, job: impl FnOnce(&Writer<'_>) -> Result<T>) -> Result<T> {
         let value = self.0.home().write(job)?;
         self.0.daemon().wake(Wake::Changed);
         self.0.refresh_clients();
@@ -77,7 +54,7 @@ impl Communities<'_> {
     }
 
     /// The same for a job that signs entries.
-    pub(super) fn edit<T>(
+    pub(crate) fn edit<T>(
         self,
         id: GroupId,
         job: impl FnOnce(&mut Editor<'_, '_>) -> Result<T>,
@@ -276,7 +253,7 @@ impl Communities<'_> {
     }
 
     /// Signs what is due without the user. Links are closed only if `is_synced`, so that their users are known.
-    pub(super) fn maintain(self, id: GroupId, is_synced: bool) -> Result<()> {
+    pub(crate) fn maintain(self, id: GroupId, is_synced: bool) -> Result<()> {
         if !self.0.home().may_sign_unasked()? {
             return Ok(());
         }
@@ -304,7 +281,7 @@ impl Communities<'_> {
     }
 
     /// Publishes the member key of a user who has just joined. If that fails, [`Self::maintain`] tries again.
-    pub(super) fn introduce(self, id: GroupId) -> std::result::Result<(), HostError> {
+    pub(crate) fn introduce(self, id: GroupId) -> std::result::Result<(), HostError> {
         if let Err(error) = self.edit(id, |editor| editor.publish_key()) {
             tracing::debug!(%error, "could not publish a member key");
         }

@@ -41,7 +41,7 @@ pub enum Wake {
     Purged,
 }
 
-/// The clock and the network behind a [`Node`](super::Node). The defaults describe a node that is
+/// The clock and the network behind a [`Node`](crate::handle::Node). The defaults describe a node that is
 /// not running. No method blocks, unless it says so.
 pub trait Daemon: Send + Sync + 'static {
     /// The current time.

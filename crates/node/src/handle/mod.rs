@@ -1,10 +1,15 @@
-//! The handle itself. The other modules of `api` add its methods by topic.
+//! The [`Node`] itself, with its daemon, its snapshots and its features' handles. The layers above add their methods.
+
+pub(crate) mod daemon;
+mod features;
+pub(crate) mod snapshot;
 
 use std::{fmt, sync::Arc};
 
 use ourspace_protocol::{account::Account, limits::CLOCK_SKEW, time::Millis};
 
-use super::{
+pub use self::features::*;
+use self::{
     daemon::{Daemon, Wake},
     snapshot::Snapshot,
 };
@@ -29,9 +34,9 @@ pub struct Node {
     daemon: Arc<dyn Daemon>,
     account: Account,
     block_lists: Arc<block_lists::Cache>,
-    pub(super) password_attempts: Arc<RateLimit>,
+    pub(crate) password_attempts: Arc<RateLimit>,
     pub(crate) foreign: Arc<Runtime>,
-    pub(super) uploads: Arc<Uploads>,
+    pub(crate) uploads: Arc<Uploads>,
 }
 
 impl fmt::Debug for Node {
@@ -146,7 +151,7 @@ impl Node {
 
     /// Runs a job that writes. A handle that is open for reading takes the write lock for just this
     /// job.
-    pub(super) fn writable<T, E: From<HomeError>>(
+    pub(crate) fn writable<T, E: From<HomeError>>(
         &self,
         job: impl FnOnce(&Self) -> Result<T, E>,
     ) -> Result<T, E> {

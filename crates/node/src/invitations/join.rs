@@ -16,10 +16,9 @@ use ourspace_protocol::{
     },
 };
 
-use super::{
-    InvitationError, InvitationState, InvitationView, Invitations, Result, find, guest_code,
-};
+use super::{InvitationError, InvitationState, InvitationView, Result, find, guest_code};
 use crate::{
+    handle::Invitations,
     hosting::{
         HostCall, HostError, MirrorAddress, MirrorOffer, client,
         link_client::{self, CALL_TIMEOUT, MAX_PAGES, NOTE_NAME_BYTES},

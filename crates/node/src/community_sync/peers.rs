@@ -7,9 +7,10 @@ use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::account::Account;
 use ourspace_store::StoreError;
 
-use super::{Communities, Result};
 use crate::{
     communities::{holders, ledger, membership::Membership, progress::HolderState},
+    community_sync::Result,
+    handle::Communities,
     hosting::{HostCall, MirrorAddress, NodeAddresses, client},
 };
 
@@ -124,7 +125,7 @@ impl Communities<'_> {
     }
 
     /// The best address of each announced mirror of a community that this device has reached.
-    pub(in crate::api) fn mirror_addresses(self, id: GroupId) -> Result<Vec<String>> {
+    pub(crate) fn mirror_addresses(self, id: GroupId) -> Result<Vec<String>> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let row = private.community(id)?;

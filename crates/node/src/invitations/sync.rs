@@ -9,8 +9,9 @@ use ourspace_protocol::host::{
     invitation::{LinkId, MAX_WATCHED, Offer, Version, Watch},
 };
 
-use super::{Invitations, Result};
+use super::Result;
 use crate::{
+    handle::Invitations,
     hosting::{
         HostError, MirrorAddress, client,
         link_client::{self, CALL_TIMEOUT, MAX_PAGES, Plan},

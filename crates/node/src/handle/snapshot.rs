@@ -27,12 +27,12 @@ use crate::{
 /// Methods fail with a [`ReadError`] if the store cannot be read. Drop a snapshot before waiting
 /// for anything, because it keeps the database's log from being reused.
 pub struct Snapshot<'n> {
-    pub(super) reader: Reader<'n>,
-    pub(super) own: Account,
-    pub(super) now: Millis,
-    pub(super) filter: Filter,
+    pub(crate) reader: Reader<'n>,
+    pub(crate) own: Account,
+    pub(crate) now: Millis,
+    pub(crate) filter: Filter,
     /// Whether it includes friends-only posts.
-    pub(super) shows_private: bool,
+    pub(crate) shows_private: bool,
 }
 
 impl fmt::Debug for Snapshot<'_> {
@@ -42,7 +42,7 @@ impl fmt::Debug for Snapshot<'_> {
 }
 
 impl<'n> Snapshot<'n> {
-    pub(super) fn new(
+    pub(crate) fn new(
         home: &'n Home,
         now: Millis,
         cache: &block_lists::Cache,

@@ -13,12 +13,12 @@ use ourspace_protocol::{
 };
 
 use super::{
-    Communities,
     exchange::{Exchange, Remote, Result},
     peers::Holder,
 };
 use crate::{
     communities::{membership::Membership, progress::HolderState},
+    handle::Communities,
     hosting::{HostError, link_client::CALL_TIMEOUT},
 };
 
@@ -171,7 +171,7 @@ impl Communities<'_> {
     /// Has the user's mirrors keep a community, and sends them what this device has written in it.
     ///
     /// It blocks its thread, although it is `async`.
-    pub(in crate::api) async fn deliver(self, id: GroupId) {
+    pub(crate) async fn deliver(self, id: GroupId) {
         for holder in self.holders_of(id).iter().filter(|one| one.is_own) {
             let mut exchange = Exchange {
                 node: self.0,
@@ -193,7 +193,7 @@ impl Communities<'_> {
     /// Syncs one community now, with one holder after another until `is_done`. Returns whether it came to that.
     ///
     /// It blocks its thread, although it is `async`.
-    pub(in crate::api) async fn sync_now(self, id: GroupId, is_done: impl Fn() -> bool) -> bool {
+    pub(crate) async fn sync_now(self, id: GroupId, is_done: impl Fn() -> bool) -> bool {
         for holder in &self.holders_of(id) {
             let mut exchange = Exchange {
                 node: self.0,

@@ -21,13 +21,13 @@ use ourspace_store::{ChangeScope, CommunityRow, Selection, StoreError, StoredEnt
 
 use super::peers::Holder;
 use crate::{
-    api::Node,
     communities::{
         ledger::{Ledger, MAX_BYTES, Signed},
         membership::{Backfill, Membership},
         progress::{HolderState, Progress},
         serve::{PAGE_ENTRIES, page, payloads},
     },
+    handle::Node,
     hosting::{HostError, link_client::CALL_TIMEOUT},
 };
 

@@ -12,9 +12,9 @@ use ourspace_store::Private;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{InvitationError, Invitations, Result};
+use super::{InvitationError, Result};
 use crate::{
-    api::Wake,
+    handle::{Invitations, daemon::Wake},
     identity::device_key_of,
     messages::{
         ChatError, ChatState,
@@ -338,7 +338,7 @@ impl Invitations<'_> {
     }
 
     /// Answers those who have sent the ticket of a link, and deletes the links that have ended.
-    pub(in crate::api) fn answer(self) -> Result<()> {
+    pub(crate) fn answer(self) -> Result<()> {
         let node = self.0;
         if let Some(friends) = friends::invitations::answer(node.home(), || node.safe_time())? {
             node.friends().changed(Ok(()))?;

@@ -32,9 +32,9 @@ pub use self::{
     create::{LinkOptions, NewInvitation},
     manage::{LinkRequest, OpenLink},
 };
-use super::{Node, Wake};
 use crate::{
     communities::CommunityError,
+    handle::{Invitations, Node, daemon::Wake},
     home::Home,
     hosting::{HostError, MirrorOffer, operator},
     messages::{
@@ -209,19 +209,9 @@ impl Progress {
     }
 }
 
-/// The handle from [`Node::invitations`]. Methods fail with an [`InvitationError`]. Those that change something
-/// take the write lock only briefly, so the data directory may be open for reading only.
-#[derive(Clone, Copy, Debug)]
-pub struct Invitations<'n>(&'n Node);
-
-impl Node {
-    /// Makes and accepts invitations.
-    #[must_use]
-    pub fn invitations(&self) -> Invitations<'_> {
-        Invitations(self)
-    }
-}
-
+/// Methods fail with an [`InvitationError`].
+/// Those that change something take the write lock only briefly,
+/// so the data directory may be open for reading only.
 impl Invitations<'_> {
     /// Whether a text contains an invitation or an operator's link, even a truncated one.
     #[must_use]

@@ -8,9 +8,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Private, Selection};
 
-use super::{
-    InvitationError, InvitationState, Invitations, LinkOptions, Progress, Result, guest_code,
-};
+use super::{InvitationError, InvitationState, LinkOptions, Progress, Result, guest_code};
 use crate::{
     communities::{
         CommunityError, CommunityView, MemberState,
@@ -18,6 +16,7 @@ use crate::{
         ledger,
         membership::{self, Membership, id_of},
     },
+    handle::Invitations,
     people::{friends::FriendError, links::ManagedLink},
     publishing::attach,
 };

@@ -17,9 +17,9 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{InvitationError, Invitations, Result, find, guest_code, with_code};
+use super::{InvitationError, Result, find, guest_code, with_code};
 use crate::{
-    api::Wake,
+    handle::{Invitations, daemon::Wake},
     home::ticket_keys,
     hosting::client::{self, Host},
     identity::device_key_of,

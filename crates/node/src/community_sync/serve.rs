@@ -8,12 +8,12 @@ use ourspace_protocol::host::{
 };
 use ourspace_store::{CommunityRow, StoreError};
 
-use super::Communities;
 use crate::{
     communities::{
         ledger::MAX_BYTES,
         serve::{self, Call},
     },
+    handle::Communities,
     home::disk,
     hosting,
 };

@@ -13,16 +13,14 @@ use ourspace_protocol::{
 };
 use ourspace_store::{CommunityRow, KeptFile, StoreError};
 
-use super::{
-    Communities,
-    exchange::{Exchange, Remote, Result},
-};
+use super::exchange::{Exchange, Remote, Result};
 use crate::{
     communities::{
         ledger::MAX_BYTES,
         progress::{HolderState, has_unsent},
         serve::{read_file, store_file},
     },
+    handle::Communities,
     home::disk,
 };
 

@@ -1,0 +1,17 @@
+//! Syncs communities with their holders (spec 19).
+//!
+//! ```text
+//! peers      the peers that a device syncs them with
+//! sync       the session with one of those
+//! exchange   the exchange of one community's entries in it
+//! files      the exchange of files
+//! serve      the answers to other devices
+//! ```
+
+mod exchange;
+mod files;
+pub(crate) mod peers;
+mod serve;
+pub(crate) mod sync;
+
+type Result<T> = std::result::Result<T, crate::communities::CommunityError>;
