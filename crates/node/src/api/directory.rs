@@ -23,7 +23,7 @@ use crate::{
         HostCall, HostError,
         client::{self, Host},
         handles,
-        user::MAX_USERS,
+        server::user::MAX_USERS,
     },
     publishing::site::RECORD,
 };

@@ -15,7 +15,7 @@ use ourspace_store::Reader;
 use super::{Content, FindError, Found, Node, PodcastFiles, PublicFiles, Resource, website};
 use crate::{
     blog::website::{FEED, OnMirror, Website},
-    hosting::{handles, user::is_user},
+    hosting::{handles, server::user::is_user},
     publishing::site::BaseUrl,
 };
 

@@ -19,9 +19,9 @@ use crate::{
     handle::{Hosts, Mirror},
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostingView, HttpsStatus, NodeAddresses,
-        backup_files::Backups,
         client::{self, Host},
-        handles, rendezvous, server, status,
+        handles,
+        server::{self, backup_files::Backups, rendezvous, status},
     },
     identity::Identity,
 };

@@ -17,10 +17,9 @@ use crate::{
     home::catch_up::transitions,
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostView, MirrorOffer, NewHost, NodeAddresses,
-        backup_schedule::Need,
-        client::{self, Host, MAX_HOSTS},
-        guests::CODE_LIFETIME,
-        handles, server,
+        client::{self, Host, MAX_HOSTS, backup_schedule::Need},
+        handles,
+        server::{self, guests::CODE_LIFETIME},
     },
     identity::vault,
 };

@@ -11,7 +11,10 @@ use ourspace_protocol::host::{
 use super::Node;
 use crate::{
     handle::Mirror,
-    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, TurnServer, calls, communities},
+    hosting::{
+        HostCall, HostError, MirrorAddress, NodeAddresses, TurnServer,
+        server::{calls, communities},
+    },
     identity::Identity,
 };
 

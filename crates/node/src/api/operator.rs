@@ -22,9 +22,12 @@ use crate::{
         FrontPage, HostCall, HostError, HostPairing, HttpsCheck, JoinAnswer, MirrorStatus,
         NodeAddresses, OperatorCommand, OperatorLink, TurnOptions, TurnServer, TurnView,
         client::{self, Host},
-        communities, front_page, guests, handles,
-        operator::{self, OperatorCall},
-        takedown,
+        handles,
+        server::{
+            communities, front_page, guests,
+            operator::{self, OperatorCall},
+            takedown,
+        },
     },
     sync::mirror::{self, Purge},
 };

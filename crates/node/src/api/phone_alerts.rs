@@ -9,7 +9,7 @@ use crate::{
         AlertsView, HostCall, HostError, PushResponse,
         alert_subject::Subject,
         alerts::{Destination, Failure, PROBLEM, TOPIC, parse_topic},
-        client, web_push,
+        client::{self, web_push},
     },
     recovery::backup::BROWSERS,
 };

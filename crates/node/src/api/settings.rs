@@ -24,8 +24,10 @@ pub const LANGUAGE: Setting<String> = Setting("web.language", PhantomData);
 /// `light` or `dark`; empty for the system's theme.
 pub const THEME: Setting<String> = Setting("web.look", PhantomData);
 /// The [`NOTIFICATION_REASONS`] that are turned off.
-pub const HIDDEN_NOTIFICATIONS: Setting<Vec<String>> =
-    Setting(crate::hosting::alert_rules::HIDDEN_REASONS, PhantomData);
+pub const HIDDEN_NOTIFICATIONS: Setting<Vec<String>> = Setting(
+    crate::hosting::client::alert_rules::HIDDEN_REASONS,
+    PhantomData,
+);
 /// Whether the public web server starts with the node.
 pub const PUBLIC_SERVER: Setting<bool> =
     Setting(crate::hosting::server::PUBLIC_SERVER, PhantomData);

@@ -25,8 +25,10 @@ use crate::{
     home::disk,
     hosting::{
         HostError,
-        attachments::{Attachment, Progress, is_missing},
-        client::{self, Host},
+        client::{
+            self, Host,
+            attachments::{Attachment, Progress, is_missing},
+        },
         parts,
     },
     messages::files,

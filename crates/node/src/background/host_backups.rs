@@ -25,8 +25,10 @@ use crate::{
     api::Node,
     hosting::{
         BackupCause, HostError,
-        backup_schedule::{Need, Schedule, Urgency},
-        client::{self, Host},
+        client::{
+            self, Host,
+            backup_schedule::{Need, Schedule, Urgency},
+        },
         parts,
     },
     identity::{Identity, vault},

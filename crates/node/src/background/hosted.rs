@@ -14,10 +14,12 @@ use crate::{
     api::Node,
     hosting::{
         HostCall, HostError, NodeAddresses,
-        alert_queue::{self, Queued, Step},
         alerts::Destination,
-        backup_files::Backups,
-        quota, user,
+        server::{
+            alert_queue::{self, Queued, Step},
+            backup_files::Backups,
+            quota, user,
+        },
     },
     sync::mirror,
 };

@@ -18,9 +18,7 @@ use crate::{
     api::Node,
     hosting::{
         HostCall, HostError, HostState, NodeAddresses,
-        alert_rules::Outline,
-        backup_schedule::Schedule,
-        client::{self, Host},
+        client::{self, Host, alert_rules::Outline, backup_schedule::Schedule},
     },
     identity::Identity,
     messages::unmirrored,

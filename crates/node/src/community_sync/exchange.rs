@@ -28,7 +28,7 @@ use crate::{
         serve::{PAGE_ENTRIES, page, payloads},
     },
     handle::Node,
-    hosting::{HostError, link_client::CALL_TIMEOUT},
+    hosting::{HostError, client::link_client::CALL_TIMEOUT},
 };
 
 pub(super) type Result<T> = std::result::Result<T, HostError>;

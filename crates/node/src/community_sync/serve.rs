@@ -24,7 +24,7 @@ impl Communities<'_> {
     pub fn serve(self, peer: &str, id: CommunityId, action: &Action) -> Vec<u8> {
         let home = self.0.home();
         let has_space = |row: &CommunityRow| match home.is_mirror_only()? {
-            true => hosting::communities::has_space(home, row),
+            true => hosting::server::communities::has_space(home, row),
             false => Ok(row.bytes < MAX_BYTES && !disk::is_full(home.path())),
         };
         let call = Call {
@@ -35,7 +35,12 @@ impl Communities<'_> {
             uploads: &self.0.uploads,
             has_space: &has_space,
             on_recent: &|ledger, new| {
-                hosting::alert_queue::check_community(ledger.writer, &ledger.row, new, ledger.now)
+                hosting::server::alert_queue::check_community(
+                    ledger.writer,
+                    &ledger.row,
+                    new,
+                    ledger.now,
+                )
             },
         };
         let reply = call.answer(GroupId(id), action).unwrap_or_else(|error| {

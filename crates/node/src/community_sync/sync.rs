@@ -19,7 +19,7 @@ use super::{
 use crate::{
     communities::{membership::Membership, progress::HolderState},
     handle::Communities,
-    hosting::{HostError, link_client::CALL_TIMEOUT},
+    hosting::{HostError, client::link_client::CALL_TIMEOUT},
 };
 
 /// A device's exchange with one holder.

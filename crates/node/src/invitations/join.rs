@@ -20,9 +20,12 @@ use super::{InvitationError, InvitationState, InvitationView, Result, find, gues
 use crate::{
     handle::Invitations,
     hosting::{
-        HostCall, HostError, MirrorAddress, MirrorOffer, client,
-        link_client::{self, CALL_TIMEOUT, MAX_PAGES, NOTE_NAME_BYTES},
-        operator,
+        HostCall, HostError, MirrorAddress, MirrorOffer,
+        client::{
+            self,
+            link_client::{self, CALL_TIMEOUT, MAX_PAGES, NOTE_NAME_BYTES},
+        },
+        server::operator,
     },
     messages::{
         contacts,

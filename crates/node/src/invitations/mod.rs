@@ -36,7 +36,7 @@ use crate::{
     communities::CommunityError,
     handle::{Invitations, Node, daemon::Wake},
     home::Home,
-    hosting::{HostError, MirrorOffer, operator},
+    hosting::{HostError, MirrorOffer, server::operator},
     messages::{
         ChatError, ChatState, MessageError,
         groups::{Group, joining},

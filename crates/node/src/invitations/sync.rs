@@ -13,8 +13,11 @@ use super::Result;
 use crate::{
     handle::Invitations,
     hosting::{
-        HostError, MirrorAddress, client,
-        link_client::{self, CALL_TIMEOUT, MAX_PAGES, Plan},
+        HostError, MirrorAddress,
+        client::{
+            self,
+            link_client::{self, CALL_TIMEOUT, MAX_PAGES, Plan},
+        },
     },
     people::links::{AcceptedLink, ManagedLink},
 };

@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 use crate::{
     blog::articles::drafts,
     home::{DEVICE_KEY, Home, HomeError, catch_up::transitions, copies},
-    hosting::{
+    hosting::server::{
         feeds,
         user::{USERS, User},
     },

@@ -119,7 +119,7 @@ fn the_operator_sees_500_open_reports() {
     };
     assert_eq!(home.store().write(add).unwrap()[499..], [true, false]);
     assert_eq!(
-        crate::hosting::status::status(home, None)
+        crate::hosting::server::status::status(home, None)
             .unwrap()
             .reports
             .len(),

@@ -17,12 +17,16 @@ use ourspace_protocol::{
 use ourspace_store::{BackupChain, Delivery, MessageBody, Pending, Reader, StoreError, Unsaved};
 
 use super::{
-    BackupCause, HostBackup, HostState, HostView, NotBackedUp,
+    Host,
     backup_schedule::{Need, Urgency},
-    client::{Host, fingerprint},
-    link_client,
+    fingerprint, link_client,
 };
-use crate::{communities::membership, home::held::SCHEDULED_DRAFTS, messages::contacts};
+use crate::{
+    communities::membership,
+    home::held::SCHEDULED_DRAFTS,
+    hosting::{BackupCause, HostBackup, HostState, HostView, NotBackedUp},
+    messages::contacts,
+};
 
 impl Host {
     pub(crate) fn need(&self, reader: &Reader<'_>) -> Result<Need, StoreError> {

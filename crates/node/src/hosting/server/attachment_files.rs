@@ -16,8 +16,10 @@ use ourspace_protocol::host::{
     attachment::{AttachmentId, MAX_ATTACHMENTS, Operation, PAGE},
 };
 
-use super::{HostError, parts};
-use crate::home::{Home, disk};
+use crate::{
+    home::{Home, disk},
+    hosting::{HostError, parts},
+};
 
 const FOLDER: &str = "attachments";
 /// Caches their number and size, which every request needs. Each listing corrects it.

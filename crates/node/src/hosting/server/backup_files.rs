@@ -23,9 +23,10 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{HostError, attachment_files::Attachments, increment_files::Log, parts};
+use super::{attachment_files::Attachments, increment_files::Log};
 use crate::{
     home::{Home, disk},
+    hosting::{HostError, parts},
     recovery::backup::{for_mirror::hash, increments::read_descriptor},
 };
 

@@ -1,4 +1,27 @@
 //! A mirror-only node: creating it, its pairing codes, and its users' requests.
+//!
+//! It has a placeholder account and no keys, and its daemon leaves out the services that need them. `feeds` turns the
+//! users' lists of accounts into follows, and ordinary mirroring does the rest. `calls` answers all other requests:
+//! `links` keeps invitation links, and `front_page` and `operator` serve a club. `background::hosted` passes the feeds
+//! that change to `quota` and `alert_queue`.
+
+pub(crate) mod alert_queue;
+mod attachment_files;
+pub(crate) mod backup_files;
+pub(crate) mod calls;
+pub(crate) mod communities;
+pub(crate) mod feeds;
+pub(crate) mod front_page;
+pub(crate) mod guests;
+mod increment_files;
+pub(super) mod links;
+pub(crate) mod operator;
+pub(crate) mod quota;
+pub(crate) mod rendezvous;
+pub(crate) mod status;
+pub(crate) mod takedown;
+pub(super) mod turn;
+pub(crate) mod user;
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -12,16 +35,13 @@ use ourspace_protocol::{
 use ourspace_store::Writer;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    HostError, alert_queue,
+use self::{
     backup_files::Backups,
-    communities, feeds,
-    guests::{self, CODE_LIFETIME},
-    handles,
+    guests::CODE_LIFETIME,
     links::HostedLink,
-    quota, rendezvous,
     user::{MAX_USERS, USERS, User, key, rules_key},
 };
+use super::{HostError, handles};
 use crate::{
     account,
     home::{Home, MIRROR_ONLY, disk, put_account},

@@ -19,8 +19,7 @@ use ourspace_protocol::{
 use ourspace_store::{Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::HostError;
-use crate::{home::Home, people::links::parse_id};
+use crate::{home::Home, hosting::HostError, people::links::parse_id};
 
 /// The most links of one user. Those that admit nobody any more make room for new ones.
 const MAX_LINKS: usize = 200;

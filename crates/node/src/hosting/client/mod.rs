@@ -1,4 +1,14 @@
 //! The mirrors that this device uses: what it asks of them, and what they have answered.
+//!
+//! `background::hosts` sends the requests. `safety` compares each response with the store to say whether it is safe to
+//! go offline, and `link_client` syncs invitation links.
+
+pub(crate) mod alert_rules;
+pub(crate) mod attachments;
+pub(crate) mod backup_schedule;
+pub(crate) mod link_client;
+mod safety;
+pub(crate) mod web_push;
 
 use std::{collections::BTreeSet, net::SocketAddr};
 
@@ -12,15 +22,13 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use super::view::domain;
-use super::{
-    BackupCause, HostError, HostState, MirrorAddress,
+use self::{
     alert_rules::Outline,
-    alerts,
     attachments::Progress,
     backup_schedule::{Need, Schedule},
-    handles,
 };
+pub(crate) use super::view::domain;
+use super::{BackupCause, HostError, HostState, MirrorAddress, alerts, handles};
 use crate::{
     account::problems::HOSTS, home::Home, identity::vault, publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,

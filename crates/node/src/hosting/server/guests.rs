@@ -8,10 +8,10 @@ use ourspace_protocol::{account::Account, hash::sha256, host::Refusal, time::Mil
 use ourspace_store::{Private, Reader, StoreError, Writer};
 
 use super::{
-    HostError,
     links::HostedLink,
     user::{MAX_USERS, User, key, users},
 };
+use crate::hosting::HostError;
 
 /// How long a pairing code or a guest code is valid.
 pub(crate) const CODE_LIFETIME: Millis = 7 * 24 * 60 * 60 * 1000;

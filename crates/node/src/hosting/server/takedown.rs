@@ -8,8 +8,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{CommunityRow, Reader};
 
-use super::handles;
-use crate::{communities::membership::id_of, reading::read::ReadError};
+use crate::{communities::membership::id_of, hosting::handles, reading::read::ReadError};
 
 /// The community of a page's URL or with an ID, and the rest of the URL.
 pub(crate) fn community_at<'u>(

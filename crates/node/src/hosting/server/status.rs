@@ -10,14 +10,15 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError, TreeState};
 
 use super::{
-    HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport, TurnServer,
     backup_files::Backups,
     front_page, guests, quota,
     user::{MAX_USERS, User, is_user, key, users},
-    view::FrontPage,
 };
 use crate::{
     home::{Home, disk},
+    hosting::{
+        HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport, TurnServer, view::FrontPage,
+    },
     reading::read::ReadError,
     sync::mirror::{self, DiskProblem, Quotas, text_limit},
 };

@@ -13,9 +13,10 @@ use ourspace_protocol::{
 use ourspace_store::{Muted, Reader, StoreError};
 use serde::Serialize;
 
-use super::{alerts::TOPIC, web_push};
+use super::web_push;
 use crate::{
     communities::membership::{Membership, NotificationLevel},
+    hosting::alerts::TOPIC,
     identity::Identity,
     messages::{conversation::Conversation, groups::Group, hints},
     people::moderation::block_lists::{self, Subject},

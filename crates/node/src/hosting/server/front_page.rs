@@ -11,12 +11,15 @@ use ourspace_store::{Document, Private, Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    HostError, handles, server,
-    user::{User, key, users},
-    view::{FrontPage, JoinRequest},
+use super::user::{User, key, users};
+use crate::{
+    home::Home,
+    hosting::{
+        HostError, handles, server,
+        view::{FrontPage, JoinRequest},
+    },
+    reading::read::ReadError,
 };
-use crate::{home::Home, reading::read::ReadError};
 
 /// The longest name, contact and rules, and the longest text of a request, in bytes.
 const NAME_BYTES: usize = 160;

@@ -10,8 +10,7 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::HostError;
-use crate::home::Home;
+use crate::{home::Home, hosting::HostError};
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Rendezvous {

@@ -14,8 +14,13 @@ use serde::Deserialize;
 use serde_json::json;
 use url::Url;
 
-use super::{Browser, HostCall, HostError, alert_subject::Subject};
-use crate::{home::Home, identity::device_key_of, publishing::attach, recovery::backup::BROWSERS};
+use crate::{
+    home::Home,
+    hosting::{Browser, HostCall, HostError, alert_subject::Subject},
+    identity::device_key_of,
+    publishing::attach,
+    recovery::backup::BROWSERS,
+};
 
 const ENDPOINT_BYTES: usize = 2_048;
 /// Half of the longest lifetime of a token, so that a clock may be wrong either way.

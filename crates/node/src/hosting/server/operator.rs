@@ -11,11 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    FrontPageChange, HostError, JoinAnswer, NodeAddresses,
     links::HostedLink,
-    server,
     user::{USERS, User, key},
 };
+use crate::hosting::{FrontPageChange, HostError, JoinAnswer, NodeAddresses, server};
 
 /// What the long form of the operator's link starts with. A `~` and a pairing code follow.
 pub(crate) const PREFIX: &str = "ourspace-operator:";

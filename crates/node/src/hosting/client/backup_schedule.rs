@@ -4,7 +4,7 @@ use ourspace_protocol::time::Millis;
 use ourspace_store::BackupChain;
 use serde::{Deserialize, Serialize};
 
-use super::BackupCause;
+use crate::hosting::BackupCause;
 
 const MINUTE: Millis = 60_000;
 /// The limits of the time between scheduled full backups. The browser app is open only briefly.

@@ -17,8 +17,7 @@ use serde::{Deserialize, Serialize};
 use sha1::Sha1;
 use url::Host;
 
-use super::HostError;
-use crate::{home::Home, publishing::attach::rng};
+use crate::{home::Home, hosting::HostError, publishing::attach::rng};
 
 const FILE: &str = "turnserver.conf";
 const DEFAULT_PORT: u16 = 3478;

@@ -11,7 +11,7 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError};
 use serde::{Deserialize, Serialize};
 
-use super::alerts::parse_topic;
+use crate::hosting::alerts::parse_topic;
 
 pub(crate) const MAX_USERS: usize = 250;
 pub(crate) const USERS: &str = "host.user/";

@@ -15,10 +15,10 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError};
 
 use super::{
-    HostError, front_page, links,
+    front_page, links,
     user::{User, key},
 };
-use crate::home::Home;
+use crate::{home::Home, hosting::HostError};
 
 /// The reply to each watch that has a changed link. Each link is read once.
 pub(crate) fn changed(

@@ -29,13 +29,16 @@ use ourspace_store::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{
-    HostError,
-    alert_subject::{Subject, tag},
-    alerts::{Destination, Failure, MAX_ATTEMPTS, MIN_INTERVAL},
-    user::{User, key, rules_key},
+use super::user::{User, key, rules_key};
+use crate::{
+    hosting::{
+        HostError,
+        alert_subject::{Subject, tag},
+        alerts::{Destination, Failure, MAX_ATTEMPTS, MIN_INTERVAL},
+    },
+    people::moderation::filter::matches,
+    sync::notices,
 };
-use crate::{people::moderation::filter::matches, sync::notices};
 
 /// How long a mirror may take to notice that a device has gone offline.
 const DISCONNECT_DELAY: Millis = 90_000;
