@@ -1,6 +1,6 @@
 //! The backup on a mirror.
 
-use std::{fs, path::PathBuf, sync::Once, thread::sleep, time::Duration};
+use std::{fs, path::PathBuf, sync::Mutex, thread::sleep, time::Duration};
 
 use ourspace_daemon::{Options, clock::now, runner};
 use ourspace_node::{Home, account::phrases, api::MirrorRestore};
@@ -283,28 +283,29 @@ fn a_restore_starts_again_when_the_device_replaces_its_backup() {
     let ada = join(shell, &code(&mirror.shell));
     ada.shell.run(&["host", "backup"]).ok();
     let request = MirrorRestore {
-        key: &Mnemonic::parse(&words.recovery)
+        key: Mnemonic::parse(&words.recovery)
             .unwrap()
             .account_key()
             .unwrap(),
-        password: PASSWORD,
-        mirror: Some(&code(&mirror.shell)),
+        password: PASSWORD.to_owned().into(),
+        mirror: Some(code(&mirror.shell)),
         device: None,
         tor_only: false,
     };
     let mut options = Options::default();
     options.local = true;
     options.well_known_hosts = false;
-    let first_part = Once::new();
-    let shell = &ada.shell;
-    let replace = |_, _| {
-        first_part.call_once(|| {
-            shell.run(&["post", "Meanwhile"]).ok();
-            shell.run(&["host", "backup"]).ok();
-        });
+    let after_first_part = [["post", "Meanwhile"], ["host", "backup"]];
+    let commands = Mutex::new(Vec::from(
+        after_first_part.map(|words| ada.shell.command(&words)),
+    ));
+    let replace = move |_, _| {
+        for mut command in commands.lock().unwrap().drain(..) {
+            assert!(command.output().unwrap().status.success());
+        }
     };
     let copy = Shell::empty();
-    block_on(request.run(&copy.home(), &*runner(&options), now(), &replace)).unwrap();
+    block_on(request.run(&copy.home(), runner(&options), now(), replace)).unwrap();
     assert!(copy.run(&["timeline"]).ok().contains("Meanwhile"));
 }
 

@@ -4,6 +4,8 @@
 //! wait for another one. So work that also waits for the network is `async`, and goes to [`offload`].
 
 use std::{
+    cell::Cell,
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     pin::pin,
     sync::{
         Arc,
@@ -16,11 +18,35 @@ use std::{
 };
 
 use tokio::{
-    sync::Notify,
+    runtime::Handle,
+    sync::{Notify, oneshot},
     task::{JoinHandle, JoinSet},
 };
 
 use crate::IN_BROWSER;
+
+thread_local! {
+    /// Whether this thread is in [`block_on`].
+    static MAY_BLOCK: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether the running future may block: it is offloaded or in [`block_on`], or there are no threads.
+#[must_use]
+pub fn may_block() -> bool {
+    IN_BROWSER || MAY_BLOCK.get()
+}
+
+/// Runs a function on a new thread, whichever executor awaits it. A panic is passed on.
+pub async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    let (sender, result) = oneshot::channel();
+    let runtime = Handle::try_current();
+    thread::spawn(move || {
+        let _entered = runtime.as_ref().map(Handle::enter);
+        sender.send(catch_unwind(AssertUnwindSafe(work))).ok();
+    });
+    let result = result.await.unwrap_or_else(|error| Err(Box::new(error)));
+    result.unwrap_or_else(|panic| resume_unwind(panic))
+}
 
 /// Runs a function that blocks.
 pub fn spawn_blocking<T: Send + 'static>(
@@ -132,7 +158,10 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> T {
     let waker = Waker::from(Arc::clone(&signal));
     let mut work = pin!(work);
     loop {
-        if let Poll::Ready(value) = work.as_mut().poll(&mut Context::from_waker(&waker)) {
+        let outer = MAY_BLOCK.replace(true);
+        let poll = work.as_mut().poll(&mut Context::from_waker(&waker));
+        MAY_BLOCK.set(outer);
+        if let Poll::Ready(value) = poll {
             return value;
         }
         while !signal.is_woken.swap(false, Ordering::Acquire) {

@@ -14,7 +14,7 @@ use crate::{
         encryption,
         retire::{self, RetireError},
     },
-    handle::{Access, Devices, Node},
+    handle::{Access, Devices},
     home::disk::{self, Need},
     publishing::attach::random_seed,
 };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ourspace_protocol::time::Millis;
 use ourspace_store::Writer;
 
-use super::{Node, Scope, Scopes, Token, Wake};
+use super::{Scope, Scopes, Token, Wake};
 use crate::{
     HomeError,
     account::apps::{

@@ -7,7 +7,7 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
 };
 
-use super::{Node, Snapshot, Wake};
+use super::{Snapshot, Wake};
 use crate::{
     blog::articles::{
         ArticleDraft, ArticleError, ArticleFile, Content, Destination, Outcome, drafts,

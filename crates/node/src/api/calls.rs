@@ -10,7 +10,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::Node;
+use crate::handle::offload::offload;
 use crate::{
     handle::Calls,
     hosting::{HostError, client},
@@ -63,9 +63,10 @@ impl Calls<'_> {
     }
 
     /// Carries out a request, and returns the reply if it has one.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn request(self, client: &CallClient, request: CallRequest) -> Option<Value> {
+        offload!(self.0, [client], |node| node
+            .calls()
+            .request(&client, request));
         let result = match (self.0.daemon().messenger(), request) {
             (None, _) => Err(CallError::Offline),
             (Some(messenger), CallRequest::Act(instruction)) => {

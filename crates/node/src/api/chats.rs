@@ -3,7 +3,7 @@
 use ourspace_e2ee::group::{Body, Entry, Link, Operation};
 use ourspace_protocol::{account::Account, tox::Peer};
 
-use super::{FollowOptions, FollowTarget, FollowsError, Node, Snapshot, Wake};
+use super::{FollowOptions, FollowTarget, FollowsError, Snapshot, Wake};
 use crate::{
     handle::Chats,
     hosting::client::{self, Host},

@@ -8,7 +8,7 @@ use ourspace_protocol::{
     seams::social::{Change, Login, Session, SignIn, SocialError},
 };
 
-use super::{Node, Snapshot, Wake, nostr::versions};
+use super::{Snapshot, Wake, nostr::versions};
 use crate::{
     foreign::{
         ConnectRequest, ConnectionView, Connections, ForeignError, Network, NostrKey, RelayView,

@@ -4,7 +4,7 @@ use ourspace_protocol::time::Millis;
 use ourspace_store::Writer;
 
 use crate::{
-    handle::{AddressBook, Node, daemon::Wake, snapshot::Snapshot},
+    handle::{AddressBook, daemon::Wake, snapshot::Snapshot},
     identity::Identity,
     people::contacts::{
         AddressBookFile, ContactError, ContactMatch, ContactStatus, ContactView, Identifier,

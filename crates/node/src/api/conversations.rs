@@ -12,7 +12,7 @@ use ourspace_store::{MessageBody, Private, Stage, StoredMessage, Writer};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Addressee, FileOptions, Node, Snapshot};
+use super::{Addressee, FileOptions, Snapshot};
 use crate::{
     handle::Messages,
     home::changes::of_messages,

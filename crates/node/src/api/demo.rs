@@ -13,6 +13,7 @@ use ourspace_store::PrivateNotice;
 use tokio::time::sleep;
 
 use super::settings::DEMO_ACCOUNTS;
+use crate::handle::offload::offload;
 use crate::{
     handle::{Node, daemon::Wake},
     reading::read::ReadError,
@@ -54,6 +55,7 @@ impl Node {
     /// # Errors
     /// [`ReadError`].
     pub async fn answer_first_post(&self) -> Result<(), ReadError> {
+        offload!(self, [], |node| node.answer_first_post());
         let accounts = DEMO_ACCOUNTS.get(self.home())?;
         let since = self.now();
         let Some(&account) = accounts.first() else {

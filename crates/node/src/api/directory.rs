@@ -15,7 +15,8 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, verify},
 };
 
-use super::{FollowTarget, NameQuery, Node, website_urls};
+use super::{FollowTarget, NameQuery, website_urls};
+use crate::handle::offload::offload;
 use crate::{
     blog::website::FEED,
     handle::Directory,
@@ -32,7 +33,7 @@ type Result<T> = std::result::Result<T, HostError>;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Methods fail with a [`HostError`], and block their thread although they are `async`.
+/// Methods fail with a [`HostError`].
 impl Directory<'_> {
     fn mirrors(self) -> Result<Vec<Host>> {
         let mut all = client::hosts(&self.0.home().store().read()?)?;
@@ -86,6 +87,7 @@ impl Directory<'_> {
     /// The other users of the user's mirrors who have asked to be listed, and whose name or handle has the query.
     /// The mirrors do not learn the query.
     pub async fn search(self, query: &str) -> Result<Vec<ListedUser>> {
+        offload!(self.0, [query], |node| node.directory().search(&query));
         let query = query.trim().trim_start_matches('@');
         let name = NameQuery::new(query);
         let mut all = self.ask(AnonymousCall::Directory {}).await?;
@@ -105,6 +107,7 @@ impl Directory<'_> {
     /// The account of `@handle` on one of the user's mirrors, or in the browser app that of the URL of a
     /// website on any mirror. `None` for any other text. Only the mirror says whose handle it is, so this is not for payments.
     pub async fn locate(self, text: &str) -> Result<Option<FollowTarget>> {
+        offload!(self.0, [text], |node| node.directory().locate(&text));
         if Self::is_handle(text) && self.exists()? {
             let handle = handles::parse(text)?;
             let users = self.ask(AnonymousCall::Handle(handle.clone())).await?;
@@ -141,6 +144,9 @@ impl Directory<'_> {
 
     /// Sets whether a mirror lists the user on its front page, and finds them by name.
     pub async fn set_listed(self, mirror: Option<&str>, is_listed: bool) -> Result<()> {
+        offload!(self.0, [mirror], |node| node
+            .directory()
+            .set_listed(mirror.as_deref(), is_listed));
         let host = self.0.hosts().one(mirror)?;
         host.check_version()?;
         let call = SignedCall::List(is_listed);

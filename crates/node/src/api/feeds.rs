@@ -3,7 +3,7 @@
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::feed::model::{Target, canonical};
 
-use super::{Node, Snapshot};
+use super::Snapshot;
 use crate::{
     handle::CustomFeeds,
     people::{

@@ -1,12 +1,12 @@
 //! Threads, profiles and media of other networks, fetched when the user opens them.
 
-use std::{sync::Arc, thread, time::Duration};
+use std::{thread, time::Duration};
 
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 
-use super::Node;
 use crate::{
     foreign::{ForeignError, Network, RemoteFile, files, ingest::Purpose, outbox::Outgoing, poll},
+    handle::Node,
     handle::OtherNetworks,
     reading::read::ReadError,
 };

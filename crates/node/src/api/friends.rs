@@ -4,7 +4,7 @@ use ourspace_e2ee::request::Request;
 use ourspace_protocol::account::Account;
 use ourspace_store::EventAnswer;
 
-use super::{FollowTarget, FollowsError, LookError, Node, Otherwise, Snapshot, Wake};
+use super::{FollowTarget, FollowsError, LookError, Otherwise, Snapshot, Wake};
 use crate::{
     handle::Friends,
     home::catch_up::CatchUp,

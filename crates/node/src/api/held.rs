@@ -9,7 +9,7 @@ use ourspace_store::{Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Node, Wake};
+use super::Wake;
 use crate::{
     account::held::{self, Held},
     blog::articles::{ArticleError, drafts},

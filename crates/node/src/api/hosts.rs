@@ -10,6 +10,7 @@ use ourspace_protocol::{
 };
 
 use super::{Node, Wake};
+use crate::handle::offload::offload;
 use crate::{
     account::{self, Origin},
     blog::website::hosted,
@@ -42,7 +43,7 @@ impl Node {
     }
 }
 
-/// Methods fail with a [`HostError`]. The `async` ones block too, so [offload](ourspace_platform::task::offload) them.
+/// Methods fail with a [`HostError`].
 impl Hosts<'_> {
     fn all(self) -> Result<Vec<Host>> {
         self.0.require_mirror(false)?;
@@ -88,20 +89,21 @@ impl Hosts<'_> {
 
     /// Pairs with a mirror. With `all_devices`, the account's other devices also leave the mirrors that it replaces, which
     /// deletes their backups there.
-    pub async fn add(
-        self,
-        code: &str,
-        NewHost {
+    pub async fn add(self, code: &str, choices: NewHost, all_devices: bool) -> Result<()> {
+        offload!(self.0, [code], |node| node.hosts().add(
+            &code,
+            choices,
+            all_devices
+        ));
+        let NewHost {
             contacts,
             backup,
             handle,
             replace,
-        }: NewHost<'_>,
-        all_devices: bool,
-    ) -> Result<()> {
+        } = choices;
         let mut others = self.all()?;
         let code: PairingCode = code.parse()?;
-        let handle = handle.map(handles::parse).transpose()?;
+        let handle = handle.as_deref().map(handles::parse).transpose()?;
         let mut host = Host::new(&code, contacts);
         if others
             .iter()
@@ -196,6 +198,9 @@ impl Hosts<'_> {
 
     /// Changes the user's handle. Links with the earlier one keep working.
     pub async fn set_handle(self, id: Option<&str>, handle: &str) -> Result<()> {
+        offload!(self.0, [id, handle], |node| node
+            .hosts()
+            .set_handle(id.as_deref(), &handle));
         self.change(id, Action::Handle(handles::parse(handle)?))
             .await?;
         self.announce_website();
@@ -266,6 +271,7 @@ impl Hosts<'_> {
 
     /// Creates a code that admits one guest.
     pub async fn invite(self, id: Option<&str>) -> Result<HostPairing> {
+        offload!(self.0, [id], |node| node.hosts().invite(id.as_deref()));
         let secret = server::random()?;
         let (peer, response) = self.change(id, Action::Invite(sha256(&secret))).await?;
         Ok(HostPairing::new(
@@ -332,6 +338,7 @@ impl Hosts<'_> {
 
     /// Has that mirror fetch a feed. Returns the unverified record once it can serve the tree.
     pub async fn resolve(self, account: Account) -> Result<Option<Candidate>> {
+        offload!(self.0, [], |node| node.hosts().resolve(account));
         let host = self.gateway()?;
         Ok(self
             .ask(&host, Action::Resolve(account))

@@ -12,6 +12,7 @@ use ourspace_protocol::{
 use ourspace_store::{Contact, ContactState, FileState, StoreError, StoredMessage, Writer};
 
 use super::{FollowTarget, Node, Snapshot, Wake};
+use crate::handle::offload::offload;
 use crate::{
     handle::Messages,
     messages::{
@@ -88,12 +89,13 @@ impl Messages<'_> {
         block_on(self.serve(inputs, tox))
     }
 
-    /// The same as a future that blocks.
+    /// [`run`](Self::run), as the browser app needs it.
     pub async fn serve(
         self,
         inputs: Inputs,
         tox: Option<Box<dyn Tox>>,
     ) -> Result<(), MessageError> {
+        offload!(self.0, [], |node| node.messages().serve(inputs, tox));
         match self.0.daemon().messenger() {
             Some(messenger) => service::run(self.0.home(), self.0, messenger, inputs, tox).await,
             None => Ok(()),

@@ -13,6 +13,7 @@ use std::{
 };
 
 use ourspace_platform::task::sleep;
+use ourspace_platform::task::{block_on, may_block, on_thread};
 use ourspace_protocol::{
     account::Account,
     feed::state::FeedState as _,
@@ -26,6 +27,7 @@ use ourspace_protocol::{
 use ourspace_store::Follow;
 use ourspace_wallet::SecretKey;
 use url::Url;
+use zeroize::Zeroizing;
 
 use super::Node;
 use crate::{
@@ -58,20 +60,20 @@ const RESTARTS: u32 = 3;
 pub type NodeRunner = dyn Fn(&Path) -> Result<(Box<dyn Send>, Arc<Node>)> + Send + Sync;
 
 /// What the user has entered.
-pub struct MirrorRestore<'a> {
+pub struct MirrorRestore {
     /// The key of the recovery phrase.
-    pub key: &'a SecretKey,
+    pub key: SecretKey,
     /// The new password of the account key.
-    pub password: &'a str,
+    pub password: Zeroizing<String>,
     /// The mirror's domain name, a URL there or any of its pairing codes; `None` to search.
-    pub mirror: Option<&'a str>,
+    pub mirror: Option<String>,
     /// The device whose backup to take.
     pub device: Option<Account>,
     /// Whether to connect only through Tor.
     pub tor_only: bool,
 }
 
-impl std::fmt::Debug for MirrorRestore<'_> {
+impl std::fmt::Debug for MirrorRestore {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("MirrorRestore")
     }
@@ -98,15 +100,19 @@ impl Found {
     }
 }
 
-impl MirrorRestore<'_> {
+impl MirrorRestore {
     /// Restores into `home`, and also returns the backups of the other devices. `progress` gets the downloaded and the total bytes.
     pub async fn run(
-        &self,
+        self,
         home: &Path,
-        runner: &NodeRunner,
+        runner: Arc<NodeRunner>,
         now: Millis,
-        progress: &(dyn Fn(u64, u64) + Sync),
+        progress: impl Fn(u64, u64) + Send + Sync + 'static,
     ) -> Result<(Restored, Vec<KeptBackup>)> {
+        if !may_block() {
+            let home = home.to_owned();
+            return on_thread(move || block_on(self.run(&home, runner, now, progress))).await;
+        }
         for_mirror::check_free(home)?;
         let absolute = std::path::absolute(home)?;
         let above = absolute.parent().unwrap_or(home);
@@ -116,10 +122,10 @@ impl MirrorRestore<'_> {
         let (download, others) = {
             let (_running, node) = runner(folder.path())?;
             let (chosen, others) = self.choose(self.search(&node).await?)?;
-            let download = self.download_current(&node, chosen, above, progress);
+            let download = self.download_current(&node, chosen, above, &progress);
             (download.await?, others)
         };
-        let restored = for_mirror::restore(home, download, self.key, self.password, now)?;
+        let restored = for_mirror::restore(home, download, &self.key, &self.password, now)?;
         tor::restrict(&Home::open(home)?, self.tor_only)?;
         Ok((restored, others))
     }
@@ -201,7 +207,7 @@ impl MirrorRestore<'_> {
     }
 
     async fn search(&self, node: &Node) -> Result<Vec<Found>> {
-        if let Some(text) = self.mirror {
+        if let Some(text) = &self.mirror {
             return self.list(node, &locate(node, text).await?).await;
         }
         let account = self.key.address();

@@ -7,7 +7,7 @@ use ourspace_store::{Muted, StoreError};
 
 use crate::{
     communities::items::refresh_author,
-    handle::{Moderation, Node, daemon::Wake, snapshot::Snapshot},
+    handle::{Moderation, daemon::Wake, snapshot::Snapshot},
     home::HomeError,
     people::moderation::{
         block_lists::{self, Listing, Subject},

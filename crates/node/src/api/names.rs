@@ -8,8 +8,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::target::{FollowTarget, Who};
+use crate::handle::offload::offload;
 use crate::{
-    handle::{Names, Node, snapshot::Snapshot},
+    handle::{Names, snapshot::Snapshot},
     home::HomeError,
     payments::{
         chains::{self, ChainsError},
@@ -81,6 +82,9 @@ impl From<HomeError> for ClaimError {
 impl Names<'_> {
     /// See [`Names::check_name`](crate::api::Names::check_name).
     pub async fn check(self, name: &Name, rpc: Option<&str>) -> Result<NameCheck, ClaimError> {
+        offload!(self.0, [name, rpc], |node| node
+            .names()
+            .check(&name, rpc.as_deref()));
         let online = self.0.online_async().map_err(LookupError::from)?;
         let via = match rpc {
             Some(_) => Some(chains::select(online, None, rpc).await?),
@@ -98,6 +102,7 @@ impl Names<'_> {
     /// In the browser app, looks up and stores the name that a text is, because the blocking methods of [`Node`]
     /// know only stored names there. A name that is bound to a follow needs no lookup.
     pub async fn prefetch(self, text: &str) -> Result<(), LookupError> {
+        offload!(self.0, [text], |node| node.names().prefetch(&text));
         let name = match text.parse() {
             Ok(FollowTarget::Name(name, _) | FollowTarget::Handle(name)) if IN_BROWSER => name,
             _ => return Ok(()),

@@ -9,7 +9,6 @@ use ourspace_protocol::{
 use ourspace_store::{Private, StoreError};
 use serde_json::Value;
 
-use super::Node;
 use crate::{
     foreign::{ForeignError, ListKind, ListVersion, Network, connection::Connection, poll},
     handle::NostrAccount,

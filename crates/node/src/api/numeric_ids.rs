@@ -10,7 +10,7 @@ use ourspace_protocol::{
 use ourspace_store::Hit;
 use serde::{Deserialize, Serialize};
 
-use super::{Node, Snapshot};
+use super::Snapshot;
 use crate::{handle::NumericIds, reading::read::ReadError};
 
 /// Something that has a numeric ID.

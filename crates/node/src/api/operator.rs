@@ -18,6 +18,7 @@ use url::Url;
 
 use super::{InvitationError, LinkOptions, Node, Wake};
 use crate::{
+    handle::offload::offload,
     hosting::{
         FrontPage, HostCall, HostError, HostPairing, HttpsCheck, JoinAnswer, MirrorStatus,
         NodeAddresses, OperatorCommand, OperatorLink, TurnOptions, TurnServer, TurnView,
@@ -41,7 +42,7 @@ const STATUS_BYTES: usize = 90_000;
 const MAX_STATUS_PAGES: usize = 50;
 
 /// The handle from [`Node::operator`]. Methods fail with a [`HostError`]. The `async` ones also work from the
-/// operator's own device, and block their thread.
+/// operator's own device.
 #[derive(Clone, Copy, Debug)]
 pub struct Operator<'n>(&'n Node);
 
@@ -126,6 +127,8 @@ impl Operator<'_> {
 
     /// The mirror's users, reports and requests to join.
     pub async fn status(self) -> Result<MirrorStatus> {
+        offload!(self.0, [], |node| Operator(&node).status());
+
         if self.remote()?.is_none() {
             return self.0.hosts().status()?.mirror.ok_or(HostError::NotAMirror);
         }
@@ -150,11 +153,13 @@ impl Operator<'_> {
 
     /// Creates a code that admits one account, with a quota in bytes.
     pub async fn pair(self, quota: Option<u64>) -> Result<HostPairing> {
+        offload!(self.0, [], |node| Operator(&node).pair(quota));
         self.call(OperatorCall::Pair(quota)).await
     }
 
     /// Carries out a command.
     pub async fn run(self, command: OperatorCommand) -> Result<()> {
+        offload!(self.0, [], |node| Operator(&node).run(command));
         self.call::<()>(OperatorCall::Run(command)).await?;
         if let Some(host) = self.remote()?
             && let Err(error) = self.0.hosts().refresh(&host.peer).await
@@ -171,6 +176,9 @@ impl Operator<'_> {
         request: &str,
         group: Option<Peer>,
     ) -> std::result::Result<(), InvitationError> {
+        offload!(self.0, [request], |node| Operator(&node)
+            .admit(&request, group));
+
         let requests = self.status().await?.requests;
         let found = requests
             .iter()

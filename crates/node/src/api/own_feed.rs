@@ -10,7 +10,8 @@ use ourspace_platform::task::{sleep, try_block_on};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::Reader;
 
-use super::{Node, Wake};
+use super::Wake;
+use crate::handle::offload::offload;
 use crate::{
     handle::OwnFeed,
     home::catch_up::CatchUp,
@@ -127,6 +128,7 @@ impl OwnFeed<'_> {
     /// # Errors
     /// With [`Otherwise::Send`], [`HostError::MissingChanges`] if peers are connected, but the merge has failed.
     pub async fn catch_up(self, otherwise: Otherwise) -> Result<bool, HostError> {
+        offload!(self.0, [], |node| node.own_feed().catch_up(otherwise));
         match self.matters()? {
             true => self.fetch(otherwise).await,
             false => Ok(true),
@@ -201,6 +203,7 @@ impl OwnFeed<'_> {
     /// Waits until the connected mirrors and devices have had the chance to fetch the feed's newest tree. A record
     /// whose tree is on no running node would hold up the posts of the user's other devices.
     pub async fn hand_over(self, timeout: Duration) -> Result<(), HostError> {
+        offload!(self.0, [], |node| node.own_feed().hand_over(timeout));
         let deadline = Instant::now() + timeout;
         let store = self.0.home().store();
         if !CatchUp::of(store.read()?.private()?).may_announce()? {

@@ -6,7 +6,7 @@ use ourspace_protocol::{feed::clean, limits, payment::Tip, time::Millis};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Node, Snapshot, Wake};
+use super::{Snapshot, Wake};
 use crate::{
     handle::Payments,
     payments::{PayError, Payment, PaymentView, Status, claim::Claim, ledger, tips},

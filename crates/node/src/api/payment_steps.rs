@@ -8,8 +8,9 @@ use super::{
     settings::DEMO_ACCOUNTS,
     target::{Who, payment_link},
 };
+use crate::handle::offload::offload;
 use crate::{
-    handle::{Node, Payments, daemon::Wake},
+    handle::{Payments, daemon::Wake},
     payments::{
         PayError, PayRequest, Payment, Status, Wallet, balances,
         chains::{self, Chain, ChainEdit, ChainsError},
@@ -35,6 +36,7 @@ impl Payments<'_> {
     /// If the same payment was sent before and the user has not seen its outcome, that one is
     /// returned instead; its status is then not [`Prepared`](crate::payments::Status::Prepared).
     pub async fn quote(self, request: &PayRequest) -> Result<Payment> {
+        offload!(self.0, [request], |node| node.payments().quote(&request));
         let payee = match payment_link(&request.to).map_err(PayError::Recipient)? {
             Some(link) => Payee::Request(link),
             None => match request.to.parse::<Who>() {
@@ -56,6 +58,7 @@ impl Payments<'_> {
 
     /// Like [`quote`](Self::quote), and stores it for a later confirmation.
     pub async fn prepare(self, request: &PayRequest) -> Result<Payment> {
+        offload!(self.0, [request], |node| node.payments().prepare(&request));
         let payment = self.quote(request).await?;
         if payment.progress.status == Status::Prepared {
             ledger::add(self.0.home(), &payment, self.0.now())?;
@@ -66,6 +69,7 @@ impl Payments<'_> {
     /// A stored payment with a current fee, or with its current state on chain as far as the
     /// endpoint answers.
     pub async fn current(self, id: &str) -> Result<Payment> {
+        offload!(self.0, [id], |node| node.payments().current(&id));
         let payment = self.0.payments().stored(id)?;
         match payment.progress.status {
             Status::Prepared => quote::requote(self.0.online_async()?, payment).await,
@@ -76,6 +80,9 @@ impl Payments<'_> {
     /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
     /// it stays pending.
     pub async fn await_outcome(self, mut payment: Payment, timeout: Duration) -> Payment {
+        offload!(self.0, [], |node| node
+            .payments()
+            .await_outcome(payment, timeout));
         let start = Instant::now();
         let mut pause = POLL.first;
         loop {
@@ -115,6 +122,12 @@ impl Payments<'_> {
         from_wallet: bool,
         proof: Option<&str>,
     ) -> Result<Payment> {
+        offload!(self.0, [id, proof], |node| node.payments().attach(
+            &id,
+            hash,
+            from_wallet,
+            proof.as_deref()
+        ));
         external::attach(self.0.online_async()?, id, hash, from_wallet, proof).await
     }
 
@@ -123,6 +136,9 @@ impl Payments<'_> {
     /// # Errors
     /// [`PayError`]. A network that fails has its error in the result.
     pub async fn wallet(self, chain: Option<&str>, rpc: Option<&str>) -> Result<Wallet> {
+        offload!(self.0, [chain, rpc], |node| node
+            .payments()
+            .wallet(chain.as_deref(), rpc.as_deref()));
         let chains = self.selected_chains(chain, rpc).await?;
         Ok(Wallet {
             account: self.0.account(),
@@ -137,6 +153,7 @@ impl Payments<'_> {
     /// # Errors
     /// [`PayError`]. If a network fails, its payments stay as they are.
     pub async fn sync(self, rpc: Option<&str>) -> Result<()> {
+        offload!(self.0, [rpc], |node| node.payments().sync(rpc.as_deref()));
         let online = self.0.online_async()?;
         let chains = self.selected_chains(None, rpc).await?;
         tips::collect(online.home)?;
@@ -177,6 +194,9 @@ impl Payments<'_> {
         name: &str,
         edit: &ChainEdit,
     ) -> std::result::Result<(), ChainsError> {
+        offload!(self.0, [name, edit], |node| node
+            .payments()
+            .edit_chain(&name, &edit));
         let online = self.0.online_async();
         let online = online.map_err(|offline| ChainsError::Rpc(offline.into()))?;
         chains::edit(online, name, edit).await

@@ -3,21 +3,19 @@
 //! All of this works on a data directory that is open for reading only: the write lock is taken for
 //! each change, and never held while waiting for a chain.
 
-use std::time::Duration;
-
 use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
-    payment::{PaymentRequest, Transfer, TxHash, Units},
+    payment::{PaymentRequest, Transfer, Units},
 };
 use ourspace_wallet::SecretKey;
 
 use super::{public::PublicFiles, target::payment_link};
 use crate::{
-    handle::{Node, Payments, snapshot::Snapshot},
+    handle::{Payments, snapshot::Snapshot},
     payments::{
-        Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Wallet,
-        chains::{self, Chain, ChainEdit, ChainsError},
+        Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView,
+        chains::{self, Chain, ChainsError},
         external, ledger, quote,
         replace::{self, Replacement},
         send, view,

@@ -2,7 +2,7 @@
 
 use ourspace_protocol::host::alerts::{MAX_BROWSERS, Subscription};
 
-use super::{Node, Wake};
+use super::Wake;
 use crate::{
     handle::Alerts,
     hosting::{

@@ -2,10 +2,12 @@
 
 use std::{
     path::Path,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use ourspace_platform::task::sleep;
+use ourspace_platform::task::{block_on, may_block, on_thread};
 use ourspace_protocol::{
     account::Account,
     host::{
@@ -19,6 +21,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, NodeRunner, settings::RESTORED};
+use crate::handle::offload::offload;
 use crate::{
     account::{
         self,
@@ -77,7 +80,6 @@ impl Pending {
     }
 }
 
-/// Its `async` methods also block their thread.
 impl PhoneLink<'_> {
     fn pending(self) -> Result<Option<Pending>> {
         Ok(self.0.home().store().read()?.setting(PENDING)?)
@@ -104,6 +106,7 @@ impl PhoneLink<'_> {
 
     /// Creates a link, which replaces any earlier one.
     pub async fn create(self) -> Result<PhoneLinkView> {
+        offload!(self.0, [], |node| node.phone_link().create());
         let (app, host) = self.mirror()?;
         let mut mirror = PairingCode::new(
             server::random()?,
@@ -137,6 +140,7 @@ impl PhoneLink<'_> {
 
     /// Asks the mirror whether a phone has used the link. Once that phone has a grant, this sends it.
     pub async fn sync(self) -> Result<PhoneLinkView> {
+        offload!(self.0, [], |node| node.phone_link().sync());
         let mut pending = self.pending()?.ok_or(HostError::LinkCode)?;
         let code: LinkCode = pending.link.parse()?;
         let host = self.0.hosts().one(Some(&code.mirror.peer))?;
@@ -179,7 +183,7 @@ impl PhoneLink<'_> {
     }
 
     /// Authorizes the phone that has used the link.
-    pub async fn confirm(self, device: Account, key: &SecretKey) -> Result<PhoneLinkView> {
+    pub fn confirm(self, device: Account, key: &SecretKey) -> Result<PhoneLinkView> {
         if !self.is_for(device)? {
             return Err(DevicesError::Unknown(device).into());
         }
@@ -190,14 +194,17 @@ impl PhoneLink<'_> {
                 Consent::Key(key),
             )
         })?;
-        self.sync().await
+        block_on(self.sync())
     }
 }
 
 /// On the new device, after [`devices::ask_to_join`]: waits for its grant, and joins the account and the mirror.
-///
-/// It blocks its thread, although it is `async`.
-pub async fn join_by_link(path: &Path, code: &LinkCode, runner: &NodeRunner) -> Result<()> {
+pub async fn join_by_link(path: &Path, code: &LinkCode, runner: Arc<NodeRunner>) -> Result<()> {
+    if !may_block() {
+        let path = path.to_owned();
+        let code = code.clone();
+        return on_thread(move || block_on(join_by_link(&path, &code, runner))).await;
+    }
     let device = device_key_of(&account::begin(path)?)?;
     let folder = tempfile::tempdir()?;
     hosting::init(folder.path())?;

@@ -4,7 +4,6 @@ use ourspace_platform::{IN_BROWSER, fs::wipe_after};
 use ourspace_store::StoreError;
 use ourspace_wallet::{Mnemonic, SecretKey};
 
-use super::Node;
 use crate::{
     account::phrases::{self, Phrases},
     handle::{PendingPhrases, PhraseSteps},

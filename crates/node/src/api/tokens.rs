@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     account::apps::{self, AppGrant},
-    handle::{Node, Tokens},
+    handle::Tokens,
     home::HomeError,
     recovery::backup::TOKENS,
 };

@@ -19,7 +19,7 @@ use ourspace_protocol::{
 use ourspace_store::Reader;
 use percent_encoding::percent_decode_str;
 
-use super::{FindError, Found, Node, Snapshot};
+use super::{FindError, Found, Snapshot};
 use crate::{
     account::phrases,
     blog::{

@@ -14,6 +14,7 @@ use ourspace_protocol::{
 use ourspace_store::{CommunityRow, KeptFile, StoreError};
 
 use super::exchange::{Exchange, Remote, Result};
+use crate::handle::offload::offload;
 use crate::{
     communities::{
         ledger::MAX_BYTES,
@@ -184,9 +185,8 @@ impl Communities<'_> {
     }
 
     /// Opens such a file, and first downloads it if necessary. `None` if no holder within reach has it.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn open_file(self, cid: Cid) -> Option<KeptFile> {
+        offload!(self.0, [], |node| node.communities().open_file(cid));
         let rows = self.with_file(cid).ok().filter(|all| !all.is_empty())?;
         let stored = || self.0.home().store().read().ok()?.file(cid).ok()?;
         if let Some(file) = stored() {

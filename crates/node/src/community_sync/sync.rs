@@ -53,8 +53,6 @@ impl Session {
 
 impl Communities<'_> {
     /// Does all that is due with a holder, and returns what to watch there.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub(crate) async fn sync(self, session: &mut Session) -> Result<Vec<Watch>> {
         let result = self.try_sync(session).await;
         let store = self.0.home().store();
@@ -169,8 +167,6 @@ impl Communities<'_> {
     }
 
     /// Has the user's mirrors keep a community, and sends them what this device has written in it.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub(crate) async fn deliver(self, id: GroupId) {
         for holder in self.holders_of(id).iter().filter(|one| one.is_own) {
             let mut exchange = Exchange {
@@ -191,8 +187,6 @@ impl Communities<'_> {
     }
 
     /// Syncs one community now, with one holder after another until `is_done`. Returns whether it came to that.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub(crate) async fn sync_now(self, id: GroupId, is_done: impl Fn() -> bool) -> bool {
         for holder in &self.holders_of(id) {
             let mut exchange = Exchange {

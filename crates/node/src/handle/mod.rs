@@ -2,6 +2,7 @@
 
 pub(crate) mod daemon;
 mod features;
+pub(crate) mod offload;
 pub(crate) mod snapshot;
 
 use std::{fmt, sync::Arc};
@@ -11,6 +12,7 @@ use ourspace_protocol::{account::Account, limits::CLOCK_SKEW, time::Millis};
 pub use self::features::*;
 use self::{
     daemon::{Daemon, Wake},
+    offload::offload,
     snapshot::Snapshot,
 };
 use crate::{
@@ -168,6 +170,7 @@ impl Node {
 
     /// The invite link, with the node's current addresses.
     pub async fn invite(&self) -> Invite {
+        offload!(self, [], |node| node.invite());
         // Reachability first: the link then has at least the addresses that it promises.
         let reach = self.daemon.connectivity().await.reach;
         let link = self.daemon.network().await.map(|network| network.link);

@@ -9,6 +9,7 @@ use ourspace_protocol::{
 use ourspace_store::{Private, Selection};
 
 use super::{InvitationError, InvitationState, LinkOptions, Progress, Result, guest_code};
+use crate::handle::offload::offload;
 use crate::{
     communities::{
         CommunityError, CommunityView, MemberState,
@@ -169,9 +170,10 @@ impl Invitations<'_> {
     }
 
     /// Makes a link for the Join button of a community's web pages, or revokes it. `link` is the node's invite link.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn set_join_button(self, id: Peer, link: &str, is_on: bool) -> Result<()> {
+        offload!(self.0, [link], |node| node
+            .invitations()
+            .set_join_button(id, &link, is_on));
         let not_found = InvitationError::Community(CommunityError::NotFound);
         let (community, _) = self.moderated(Some(id))?.ok_or(not_found)?;
         if !is_on {

@@ -18,6 +18,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{InvitationError, Result, find, guest_code, with_code};
+use crate::handle::offload::offload;
 use crate::{
     handle::{Invitations, daemon::Wake},
     home::ticket_keys,
@@ -118,9 +119,8 @@ impl Invitations<'_> {
     }
 
     /// How many more people the user's mirror takes as their guests; `None` without one that keeps links.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn places(self) -> Result<Option<u32>> {
+        offload!(self.0, [], |node| node.invitations().places());
         let Some(host) = self.mirror()? else {
             return Ok(None);
         };
@@ -138,18 +138,20 @@ impl Invitations<'_> {
     }
 
     /// Turns the node's invite link into an invitation, and has the user's mirror keep that.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn create(self, link: &str, options: LinkOptions) -> Result<NewInvitation> {
+        offload!(self.0, [link], |node| node
+            .invitations()
+            .create(&link, options));
         let id = self.issue(options, link)?;
         self.publish(id).await
     }
 
     /// The link for the Invite page, which stays the same until it is used or [handed out](Self::hand_out). A group
     /// gets only its first link this way, so that none appears unasked after a revocation.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn spare(self, link: &str, group: Option<Peer>) -> Result<Option<NewInvitation>> {
+        offload!(self.0, [link], |node| node
+            .invitations()
+            .spare(&link, group));
         self.check_admin(group)?;
         if let Some(id) = self.find_spare(group)? {
             return self.describe(&id, Some(link)).map(Some);

@@ -17,6 +17,7 @@ use ourspace_protocol::{
 };
 
 use super::{InvitationError, InvitationState, InvitationView, Result, find, guest_code};
+use crate::handle::offload::offload;
 use crate::{
     handle::Invitations,
     hosting::{
@@ -60,16 +61,14 @@ pub(super) fn address_of(link: &AcceptedLink, peer: &str) -> MirrorAddress {
 
 impl Invitations<'_> {
     /// The long form of the link in a text. For a short one, it asks the mirror.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn resolve(self, text: &str) -> Result<String> {
+        offload!(self.0, [text], |node| node.invitations().resolve(&text));
         Ok(self.fetch(text).await?.0)
     }
 
     /// The same, but it fails if the mirror says that the link admits nobody new, unless the user has used it.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn preview(self, text: &str) -> Result<String> {
+        offload!(self.0, [text], |node| node.invitations().preview(&text));
         let (link, denial) = self.fetch(text).await?;
         let Some(denial) = denial else {
             return Ok(link);
@@ -127,9 +126,10 @@ impl Invitations<'_> {
     }
 
     /// Makes the user the operator of the mirror of such a link, and one of its users.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn claim_mirror(self, text: &str) -> Result<()> {
+        offload!(self.0, [text], |node| node
+            .invitations()
+            .claim_mirror(&text));
         if self
             .operator_offer(text)?
             .is_some_and(|(_, is_operator)| is_operator)
@@ -147,9 +147,10 @@ impl Invitations<'_> {
 
     /// Accepts the invitation in a long form, and fails if its mirror refuses. With `takes_place`, a user without a
     /// mirror becomes a guest of that one. The browser app always does, because it reaches nobody else.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn join(self, text: &str, takes_place: bool) -> Result<InvitationView> {
+        offload!(self.0, [text], |node| node
+            .invitations()
+            .join(&text, takes_place));
         let view = self.show(text)?;
         let invitation = find(text)?;
         let code = own_code(&invitation, text);

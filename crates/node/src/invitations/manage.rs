@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{InvitationError, Result};
+use crate::handle::offload::offload;
 use crate::{
     handle::{Invitations, daemon::Wake},
     identity::device_key_of,
@@ -190,18 +191,16 @@ impl Invitations<'_> {
     }
 
     /// Revokes one link. Returns whether that has taken effect on its mirror, if it has one.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn revoke_one(self, id: &str) -> Result<bool> {
+        offload!(self.0, [id], |node| node.invitations().revoke_one(&id));
         let link = self.find(id)?;
         self.check_admin(link.group.map(|id| id.peer()))?;
         self.revoke_links(&[link]).await
     }
 
     /// Revokes all invitations to be friends, or all links of a group. Returns what [`Self::revoke_one`] does.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn revoke_all(self, group: Option<Peer>) -> Result<bool> {
+        offload!(self.0, [], |node| node.invitations().revoke_all(group));
         if self.moderated(group)?.is_none() {
             group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
         }
@@ -269,14 +268,17 @@ impl Invitations<'_> {
     }
 
     /// Approves or declines the requests of an account, or of all who wait. With a link's ID, only those for that.
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn decide(
         self,
         id: Option<&str>,
         account: Option<Account>,
         is_approved: bool,
     ) -> Result<()> {
+        offload!(self.0, [id], |node| node.invitations().decide(
+            id.as_deref(),
+            account,
+            is_approved
+        ));
         let mut changed = Vec::new();
         for (link, view) in self.open_links(None)? {
             let requests = view.requests.iter();

@@ -32,9 +32,10 @@ pub use self::{
     create::{LinkOptions, NewInvitation},
     manage::{LinkRequest, OpenLink},
 };
+use crate::handle::offload::offload;
 use crate::{
     communities::CommunityError,
-    handle::{Invitations, Node, daemon::Wake},
+    handle::{Invitations, daemon::Wake},
     home::Home,
     hosting::{HostError, MirrorOffer, server::operator},
     messages::{
@@ -238,9 +239,10 @@ impl Invitations<'_> {
     }
 
     /// Moves to the mirror that an invitation [offers](InvitationView::mirror).
-    ///
-    /// It blocks its thread, although it is `async`.
     pub async fn replace_mirror(self, text: &str) -> Result<()> {
+        offload!(self.0, [text], |node| node
+            .invitations()
+            .replace_mirror(&text));
         let code = self.show(text)?.mirror.and(guest_code(text));
         let code = code.ok_or(InvitationError::NoOffer)?;
         Ok(self.0.hosts().add_as_guest(code, true).await?)

@@ -48,8 +48,7 @@ impl From<Offline> for ChainError {
     }
 }
 
-/// What an operation that uses the network works with. Its calls block their thread, also the `async`
-/// ones, except in the browser app.
+/// What an operation that uses the network works with. Use it only in offloaded work.
 #[derive(Clone, Copy)]
 pub(crate) struct Online<'a> {
     pub(crate) home: &'a Home,

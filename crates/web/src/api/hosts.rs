@@ -287,7 +287,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         hosting::NewHost {
             contacts,
             backup: backup.unwrap_or(node.hosts().suggests_backup()?),
-            handle: handle.as_deref(),
+            handle,
             replace,
         },
         all_devices,

@@ -56,5 +56,5 @@ fn confirm(call: &ApiCall) -> Result<Answer, Problem> {
     let key = node
         .access()
         .unlock(&password, call.session.browser.channel)?;
-    Answer::of(&block_on(node.phone_link().confirm(device, &key))?)
+    Answer::of(&node.phone_link().confirm(device, &key)?)
 }

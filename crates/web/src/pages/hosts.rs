@@ -122,7 +122,7 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
             let host = NewHost {
                 contacts: form.contacts.is_some(),
                 backup: form.backup.is_some(),
-                handle: Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
+                handle: Some(form.handle.trim().to_owned()).filter(|handle| !handle.is_empty()),
                 replace: form.replace.is_some(),
             };
             let all_devices = form.all_devices.is_some();

@@ -134,7 +134,7 @@ pub(super) async fn join(
     let code = shown.code.clone();
     let setup = Arc::clone(&beginning);
     let step = async move {
-        let joined = match setup.runner.as_deref() {
+        let joined = match setup.runner.clone() {
             Some(runner) => Box::pin(join_by_link(setup.home(), &code, runner)).await,
             None => Err(HostError::NotRunning),
         };

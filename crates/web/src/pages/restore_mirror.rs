@@ -97,16 +97,16 @@ async fn run(
     }
     super::password::check_new(form)?;
     let restore = MirrorRestore {
-        key: &phrase.account_key().map_err(PageError::refused)?,
-        password: form.text("password"),
-        mirror: Some(form.text("mirror").trim()).filter(|text| !text.is_empty()),
+        key: phrase.account_key().map_err(PageError::refused)?,
+        password: form.text("password").to_owned().into(),
+        mirror: Some(form.text("mirror").trim().to_owned()).filter(|text| !text.is_empty()),
         device: form.text("device").parse().ok(),
         tor_only: wants_tor_only(form),
     };
     beginning.cancel_pending()?;
-    let runner = beginning.runner.as_deref().ok_or(HostError::NotRunning)?;
+    let runner = beginning.runner.clone().ok_or(HostError::NotRunning)?;
     let result = restore
-        .run(beginning.home(), runner, beginning.now(), &|_, _| {})
+        .run(beginning.home(), runner, beginning.now(), |_, _| {})
         .await;
     if let Err(HostError::WhichBackup(all)) = &result {
         choices.get_or_init(|| all.clone());

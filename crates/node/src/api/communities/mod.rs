@@ -17,7 +17,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Private, Selection, Stage, Writer};
 
-use super::{Node, Wake};
+use super::Wake;
 use crate::{
     communities::{
         CommunityChange, CommunityError, CommunityOptions, CommunityView, Decision, MemberState,

@@ -392,14 +392,14 @@ impl Host {
 }
 
 /// The choices when pairing with a mirror.
-#[derive(Clone, Copy, Debug)]
-pub struct NewHost<'a> {
+#[derive(Clone, Debug)]
+pub struct NewHost {
     /// Whether it learns the user's friends and contacts, and keeps their messages.
     pub contacts: bool,
     /// Whether it keeps this device's backup.
     pub backup: bool,
     /// The handle of the user's website.
-    pub handle: Option<&'a str>,
+    pub handle: Option<String>,
     /// Whether the others are removed once it has everything. The user then keeps their handle.
     pub replace: bool,
 }

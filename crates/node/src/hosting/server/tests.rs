@@ -118,11 +118,5 @@ fn the_operator_sees_500_open_reports() {
             .collect::<Result<Vec<_>, _>>()
     };
     assert_eq!(home.store().write(add).unwrap()[499..], [true, false]);
-    assert_eq!(
-        crate::hosting::server::status::status(home, None)
-            .unwrap()
-            .reports
-            .len(),
-        500
-    );
+    assert_eq!(status::status(home, None).unwrap().reports.len(), 500);
 }

@@ -235,7 +235,7 @@ fn add(
         NewHost {
             contacts,
             backup,
-            handle: pairing.handle.as_deref(),
+            handle: pairing.handle.clone(),
             replace: moving.is_some(),
         },
         moving == Some(true),

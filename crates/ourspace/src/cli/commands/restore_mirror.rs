@@ -93,9 +93,9 @@ impl FromMirror {
         context: &Context,
     ) -> Result<Restored, Failure> {
         let restore = MirrorRestore {
-            key: &source::account_key(context)?,
-            password: &password.new_password(context, PASSWORD_PROMPT)?,
-            mirror: self.mirror.as_deref(),
+            key: source::account_key(context)?,
+            password: password.new_password(context, PASSWORD_PROMPT)?,
+            mirror: self.mirror.clone(),
             device: self.device,
             tor_only: self.tor_only,
         };
@@ -110,13 +110,14 @@ impl FromMirror {
                 .say("Searching for your mirror, for up to a minute.");
         }
         let bar = context.output.progress(0, "downloading");
+        let shown = bar.clone();
         let (restored, others) = block_on(restore.run(
             &context.home,
-            &*ourspace_daemon::runner(&options),
+            ourspace_daemon::runner(&options),
             context.now()?,
-            &|done, total| {
-                bar.set_length(total);
-                bar.set_position(done);
+            move |done, total| {
+                shown.set_length(total);
+                shown.set_position(done);
             },
         ))?;
         bar.finish_and_clear();
