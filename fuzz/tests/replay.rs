@@ -38,11 +38,6 @@ fn every_target_survives_mutated_input() {
     run_mutants(100);
 }
 
-#[test]
-fn every_target_survives_thousands_of_mutations() {
-    run_mutants(3000);
-}
-
 /// Runs `count` mutations of each corpus, spread over its files.
 fn run_mutants(count: usize) {
     for target in TARGETS {
@@ -65,5 +60,14 @@ fn every_corpus_has_a_target() {
         let name = entry.unwrap().file_name();
         let known = TARGETS.iter().any(|target| name == target.name);
         assert!(known, "no target reads the corpus {}", name.display());
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_target_survives_thousands_of_mutations() {
+        run_mutants(3000);
     }
 }

@@ -20,9 +20,9 @@ mod mutants;
 mod nextest;
 mod peers;
 #[cfg(test)]
-mod peers_dist;
+mod peers_dist_slow;
 #[cfg(test)]
-mod peers_linters;
+mod peers_linters_slow;
 #[cfg(test)]
 mod peers_webapp;
 mod platforms;

@@ -55,12 +55,6 @@ fn the_python_reader_agrees_with_every_vector() {
 }
 
 #[test]
-fn the_python_reader_derives_the_same_contact_keys() {
-    let report = python(&["reader/contacts.py", "vectors/contacts.json"]);
-    assert_eq!(report.trim(), "7 vectors agree");
-}
-
-#[test]
 fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
     let report = python(&["reader/chats.py", "vectors/chats.json"]);
     assert_eq!(report.trim(), "63 vectors agree");
@@ -77,4 +71,14 @@ fn the_python_reader_agrees_on_communities() {
     std::fs::write(&path, Value::from_iter(histories).to_string()).unwrap();
     let report = python(&["reader/communities.py", path.to_str().unwrap()]);
     assert_eq!(report.trim(), "40 vectors agree");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn the_python_reader_derives_the_same_contact_keys() {
+        let report = python(&["reader/contacts.py", "vectors/contacts.json"]);
+        assert_eq!(report.trim(), "7 vectors agree");
+    }
 }

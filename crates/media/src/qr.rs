@@ -171,21 +171,6 @@ mod tests {
     }
 
     #[test]
-    fn long_link_decodes_from_small_blurry_photo() {
-        let link = TEXT.repeat(6);
-        let code = image::load_from_memory(&Qr::of(&link).unwrap().png().unwrap()).unwrap();
-        for side in [200, 230, 260] {
-            let mut photo = GrayImage::from_pixel(640, 480, Luma([128]));
-            let small = code.resize(side, side, imageops::Lanczos3).blur(0.7);
-            imageops::overlay(&mut photo, &small.to_luma8(), 150, 100);
-            let mut bytes = Cursor::new(Vec::new());
-            photo.write_to(&mut bytes, ImageFormat::Png).unwrap();
-            let read = crate::read_code(bytes.get_ref()).unwrap();
-            assert_eq!(read.as_ref(), Some(&link), "{side}");
-        }
-    }
-
-    #[test]
     fn the_svg_can_be_read() {
         let svg = Qr::of(TEXT).unwrap().svg();
         let (_, path) = svg.split_once("path d=\"").unwrap();
@@ -202,5 +187,24 @@ mod tests {
             }
         }
         assert_eq!(read(&picture), TEXT);
+    }
+
+    mod slow {
+        use super::*;
+
+        #[test]
+        fn long_link_decodes_from_small_blurry_photo() {
+            let link = TEXT.repeat(6);
+            let code = image::load_from_memory(&Qr::of(&link).unwrap().png().unwrap()).unwrap();
+            for side in [200, 230, 260] {
+                let mut photo = GrayImage::from_pixel(640, 480, Luma([128]));
+                let small = code.resize(side, side, imageops::Lanczos3).blur(0.7);
+                imageops::overlay(&mut photo, &small.to_luma8(), 150, 100);
+                let mut bytes = Cursor::new(Vec::new());
+                photo.write_to(&mut bytes, ImageFormat::Png).unwrap();
+                let read = crate::read_code(bytes.get_ref()).unwrap();
+                assert_eq!(read.as_ref(), Some(&link), "{side}");
+            }
+        }
     }
 }

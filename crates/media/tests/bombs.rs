@@ -139,69 +139,6 @@ fn oversized_images_are_rejected_from_headers() {
     assert!(verdict.contains("65535 x 65535"), "{verdict}");
 }
 
-#[test]
-fn largest_pngs_stay_within_memory_limit() {
-    for (name, bytes, taken) in [
-        ("rgba.png", png(14_200, 14_200, 8, 6), true),
-        ("long-rgba.png", png(45_000, 3_000, 8, 6), true),
-        ("deep-rgba.png", png(10_000, 10_000, 16, 6), true),
-        ("deeper-rgba.png", png(11_000, 11_000, 16, 6), false),
-    ] {
-        let verdict = verdict(name, &bytes);
-        assert_eq!(verdict.starts_with("taken"), taken, "{name}: {verdict}");
-    }
-}
-
-#[test]
-fn largest_jpegs_stay_within_memory_limit() {
-    for (name, bytes) in [
-        ("baseline.jpg", promising(14_200, false)),
-        ("progressive.jpg", promising(9_500, true)),
-        ("progressive-large.jpg", promising(14_200, true)),
-    ] {
-        let verdict = verdict(name, &bytes);
-        assert_eq!(
-            verdict.contains("not progressive"),
-            name.contains("large"),
-            "{name}: {verdict}"
-        );
-    }
-}
-
-#[test]
-fn largest_gifs_stay_within_memory_limit() {
-    // A 4-pixel frame on a 41-megapixel canvas, then a huge frame on a 4-pixel canvas.
-    let mut screen = gif(2, 2, 1);
-    screen[6..10].copy_from_slice(&[0x00, 0x19, 0x00, 0x19]);
-    assert!(verdict("screen.gif", &screen).starts_with("taken"));
-    let mut frame = gif(2, 2, 1);
-    let image = frame
-        .windows(2)
-        .position(|window| window == [0x2C, 0])
-        .unwrap();
-    frame[image + 5..image + 9].copy_from_slice(&[0xFF; 4]);
-    let verdict_of_frame = verdict("frame.gif", &frame);
-    assert!(
-        verdict_of_frame.starts_with("refused"),
-        "{verdict_of_frame}"
-    );
-    let one = gif(400, 400, 1);
-    let start = one
-        .windows(2)
-        .position(|window| window == [0x21, 0xF9])
-        .unwrap();
-    let many = |frames| {
-        [
-            &one[..start],
-            &one[start..one.len() - 1].repeat(frames),
-            &[0x3B],
-        ]
-        .concat()
-    };
-    assert!(verdict("frames.gif", &many(40_000_000 / one.len())).starts_with("taken"));
-    assert!(verdict("animated.gif", &many(290)).starts_with("taken"));
-}
-
 /// A solid-color WebP.
 fn webp(width: u32, height: u32, alpha: u8, lossless: i32) -> Vec<u8> {
     let pixels = [120, 130, 140, alpha].repeat(width as usize * height as usize);
@@ -212,15 +149,82 @@ fn webp(width: u32, height: u32, alpha: u8, lossless: i32) -> Vec<u8> {
     encoder.encode_advanced(&config).unwrap().to_vec()
 }
 
-#[test]
-fn largest_webps_stay_within_memory_limit() {
-    for (name, bytes, taken) in [
-        ("lossless.webp", webp(10_000, 7_400, 120, 1), true),
-        ("lossy.webp", webp(13_000, 10_500, 255, 0), true),
-        ("lossy-alpha.webp", webp(10_000, 7_400, 120, 0), true),
-        ("lossy-alpha-large.webp", webp(12_000, 8_000, 120, 0), false),
-    ] {
-        let verdict = verdict(name, &bytes);
-        assert_eq!(verdict.starts_with("taken"), taken, "{name}: {verdict}");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn largest_pngs_stay_within_memory_limit() {
+        for (name, bytes, taken) in [
+            ("rgba.png", png(14_200, 14_200, 8, 6), true),
+            ("long-rgba.png", png(45_000, 3_000, 8, 6), true),
+            ("deep-rgba.png", png(10_000, 10_000, 16, 6), true),
+            ("deeper-rgba.png", png(11_000, 11_000, 16, 6), false),
+        ] {
+            let verdict = verdict(name, &bytes);
+            assert_eq!(verdict.starts_with("taken"), taken, "{name}: {verdict}");
+        }
+    }
+
+    #[test]
+    fn largest_jpegs_stay_within_memory_limit() {
+        for (name, bytes) in [
+            ("baseline.jpg", promising(14_200, false)),
+            ("progressive.jpg", promising(9_500, true)),
+            ("progressive-large.jpg", promising(14_200, true)),
+        ] {
+            let verdict = verdict(name, &bytes);
+            assert_eq!(
+                verdict.contains("not progressive"),
+                name.contains("large"),
+                "{name}: {verdict}"
+            );
+        }
+    }
+
+    #[test]
+    fn largest_gifs_stay_within_memory_limit() {
+        // A 4-pixel frame on a 41-megapixel canvas, then a huge frame on a 4-pixel canvas.
+        let mut screen = gif(2, 2, 1);
+        screen[6..10].copy_from_slice(&[0x00, 0x19, 0x00, 0x19]);
+        assert!(verdict("screen.gif", &screen).starts_with("taken"));
+        let mut frame = gif(2, 2, 1);
+        let image = frame
+            .windows(2)
+            .position(|window| window == [0x2C, 0])
+            .unwrap();
+        frame[image + 5..image + 9].copy_from_slice(&[0xFF; 4]);
+        let verdict_of_frame = verdict("frame.gif", &frame);
+        assert!(
+            verdict_of_frame.starts_with("refused"),
+            "{verdict_of_frame}"
+        );
+        let one = gif(400, 400, 1);
+        let start = one
+            .windows(2)
+            .position(|window| window == [0x21, 0xF9])
+            .unwrap();
+        let many = |frames| {
+            [
+                &one[..start],
+                &one[start..one.len() - 1].repeat(frames),
+                &[0x3B],
+            ]
+            .concat()
+        };
+        assert!(verdict("frames.gif", &many(40_000_000 / one.len())).starts_with("taken"));
+        assert!(verdict("animated.gif", &many(290)).starts_with("taken"));
+    }
+
+    #[test]
+    fn largest_webps_stay_within_memory_limit() {
+        for (name, bytes, taken) in [
+            ("lossless.webp", webp(10_000, 7_400, 120, 1), true),
+            ("lossy.webp", webp(13_000, 10_500, 255, 0), true),
+            ("lossy-alpha.webp", webp(10_000, 7_400, 120, 0), true),
+            ("lossy-alpha-large.webp", webp(12_000, 8_000, 120, 0), false),
+        ] {
+            let verdict = verdict(name, &bytes);
+            assert_eq!(verdict.starts_with("taken"), taken, "{name}: {verdict}");
+        }
     }
 }

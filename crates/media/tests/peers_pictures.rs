@@ -90,54 +90,58 @@ fn exiftool_metadata_is_stripped() {
     }
 }
 
-/// Photos from seven camera manufacturers, with maker notes. They were downscaled upstream with
-/// their metadata intact.
-#[test]
-fn real_camera_metadata_is_stripped() {
-    let peers = std::env::var_os("OURSPACE_PEERS").unwrap();
-    let photos = Path::new(&peers).join("photos/piexif/tests/images");
-    let folder = tempfile::tempdir().unwrap();
-    let mut makers = std::collections::BTreeSet::new();
-    let mut serials = 0;
-    for entry in std::fs::read_dir(photos).unwrap() {
-        let path = entry.unwrap().path();
-        let name = path.file_name().unwrap().to_string_lossy().into_owned();
-        let real = name.starts_with("r_") || name.starts_with('L') || name == "large.jpg";
-        if !real {
-            continue;
-        }
-        let before = exif_tags(&path);
-        let value = |tag: &str| {
-            let lines = before.lines().filter(|line| line.contains(tag));
-            let values = lines.filter_map(|line| line.split_once(": "));
-            values.map(|(_, value)| value.trim().to_owned()).next()
-        };
-        makers.insert(value("Make ").unwrap());
-        let serial = value("SerialNumber").filter(|serial| serial.len() > 6);
-        serials += u32::from(serial.is_some());
-        let made = picture(&std::fs::read(&path).unwrap(), true).unwrap();
-        let original = made.original.unwrap().bytes;
-        for (part, bytes) in [("original", &original), ("wide", &made.wide.bytes)] {
-            let to = folder.path().join(format!("{part}-{name}"));
-            std::fs::write(&to, bytes).unwrap();
-            let tags = exif_tags(&to);
-            for word in ["Make", "Model", "Serial", "DateTime", "Thumbnail", "Lens"] {
-                assert!(!tags.contains(word), "{part} {name} tells {word}:\n{tags}");
+mod slow {
+    use super::*;
+
+    /// Photos from seven camera manufacturers, with maker notes. They were downscaled upstream with
+    /// their metadata intact.
+    #[test]
+    fn real_camera_metadata_is_stripped() {
+        let peers = std::env::var_os("OURSPACE_PEERS").unwrap();
+        let photos = Path::new(&peers).join("photos/piexif/tests/images");
+        let folder = tempfile::tempdir().unwrap();
+        let mut makers = std::collections::BTreeSet::new();
+        let mut serials = 0;
+        for entry in std::fs::read_dir(photos).unwrap() {
+            let path = entry.unwrap().path();
+            let name = path.file_name().unwrap().to_string_lossy().into_owned();
+            let real = name.starts_with("r_") || name.starts_with('L') || name == "large.jpg";
+            if !real {
+                continue;
             }
-            if let Some(serial) = &serial {
-                let has = bytes
-                    .windows(serial.len())
-                    .any(|part| part == serial.as_bytes());
-                assert!(!has, "{part} {name} still holds {serial}");
+            let before = exif_tags(&path);
+            let value = |tag: &str| {
+                let lines = before.lines().filter(|line| line.contains(tag));
+                let values = lines.filter_map(|line| line.split_once(": "));
+                values.map(|(_, value)| value.trim().to_owned()).next()
+            };
+            makers.insert(value("Make ").unwrap());
+            let serial = value("SerialNumber").filter(|serial| serial.len() > 6);
+            serials += u32::from(serial.is_some());
+            let made = picture(&std::fs::read(&path).unwrap(), true).unwrap();
+            let original = made.original.unwrap().bytes;
+            for (part, bytes) in [("original", &original), ("wide", &made.wide.bytes)] {
+                let to = folder.path().join(format!("{part}-{name}"));
+                std::fs::write(&to, bytes).unwrap();
+                let tags = exif_tags(&to);
+                for word in ["Make", "Model", "Serial", "DateTime", "Thumbnail", "Lens"] {
+                    assert!(!tags.contains(word), "{part} {name} tells {word}:\n{tags}");
+                }
+                if let Some(serial) = &serial {
+                    let has = bytes
+                        .windows(serial.len())
+                        .any(|part| part == serial.as_bytes());
+                    assert!(!has, "{part} {name} still holds {serial}");
+                }
             }
+            assert_eq!(
+                pixels(&folder.path().join(format!("original-{name}"))),
+                pixels(&path)
+            );
         }
-        assert_eq!(
-            pixels(&folder.path().join(format!("original-{name}"))),
-            pixels(&path)
+        assert!(
+            makers.len() >= 8 && serials >= 4,
+            "{makers:?}, {serials} serial numbers"
         );
     }
-    assert!(
-        makers.len() >= 8 && serials >= 4,
-        "{makers:?}, {serials} serial numbers"
-    );
 }

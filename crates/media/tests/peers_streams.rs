@@ -164,40 +164,6 @@ fn contains(bytes: &[u8], word: &str) -> bool {
         .any(|window| window == word.as_bytes())
 }
 
-#[test]
-fn cleaning_preserves_packets_and_strips_metadata() {
-    let folder = tempfile::tempdir().unwrap();
-    for (name, inputs, options) in SAMPLES {
-        let from = make(folder.path(), name, inputs, options);
-        let (to, clean) = cleaned(&from);
-        assert_eq!(packets(&from), packets(&to), "{name}");
-        let bytes = std::fs::read(&to).unwrap();
-        for secret in ["Secret", "48.2082", "2024-05-01"] {
-            assert!(!contains(&bytes, secret), "{name} still tells {secret}");
-        }
-        // exiftool does not support raw AAC, which contains only frames.
-        if name != "sound.aac" {
-            assert_stripped(name, &exif_tags(&to));
-        }
-        let path = to.to_str().unwrap();
-        run(&[
-            "-xerror",
-            "-err_detect",
-            "explode",
-            "-i",
-            path,
-            "-f",
-            "null",
-            "-",
-        ]);
-        described(name, inputs, &clean);
-        // Cleaning is idempotent.
-        let mut again = Vec::new();
-        ourspace_media::clean(Cursor::new(&bytes), &mut again).unwrap();
-        assert!(again == bytes, "{name} is not the same when cleaned twice");
-    }
-}
-
 /// Asserts that identifying exiftool tags are absent or zero.
 fn assert_stripped(name: &str, told: &str) {
     for line in told.lines() {
@@ -368,50 +334,88 @@ impl Numbers {
     }
 }
 
-#[test]
-fn corrupt_files_never_panic_and_truncated_files_are_rejected() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut numbers = Numbers(0x5EED);
-    for (name, inputs, options) in SAMPLES {
-        if matches!(name, "hevc.mp4" | "av1.mp4") {
-            continue; // nothing here looks into the codec
-        }
-        let bytes = std::fs::read(make(folder.path(), name, inputs, options)).unwrap();
-        // Truncation is undetectable in AAC, and in MP3 without a frame count.
-        let endless = name.ends_with(".aac");
-        for _ in 0..40 {
-            let cut = bytes.len() / 3 + numbers.below(bytes.len() / 3);
-            let result = clean(Cursor::new(&bytes[..cut]), &mut Vec::new());
-            // Nor can an MP4 that is cut before the next fragment's header is complete.
-            let is_boundary = bytes[cut - 3..cut + 8]
-                .windows(4)
-                .any(|kind| kind == b"moof");
-            assert!(
-                endless || is_boundary || result.is_err() || whole_pages(name),
-                "{name} cut at {cut}: {result:?}"
-            );
-        }
-        for _ in 0..150 {
-            let mut broken = bytes.clone();
-            let head = broken.len().min(3000);
-            for _ in 0..=numbers.below(4) {
-                let at = if numbers.below(2) == 0 {
-                    numbers.below(head)
-                } else {
-                    numbers.below(bytes.len())
-                };
-                broken[at] = numbers.below(256) as u8;
-            }
-            let mut out = Vec::new();
-            if let Ok(done) = clean(Cursor::new(&broken), &mut out) {
-                assert_eq!(done.size, out.len() as u64);
-                assert!(out.len() <= bytes.len() + 4096, "{name} grew");
-            }
-        }
-    }
-}
-
 /// Whether a truncated file can be valid: live WebM may end after any cluster.
 fn whole_pages(name: &str) -> bool {
     matches!(name, "live.webm")
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn cleaning_preserves_packets_and_strips_metadata() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, inputs, options) in SAMPLES {
+            let from = make(folder.path(), name, inputs, options);
+            let (to, clean) = cleaned(&from);
+            assert_eq!(packets(&from), packets(&to), "{name}");
+            let bytes = std::fs::read(&to).unwrap();
+            for secret in ["Secret", "48.2082", "2024-05-01"] {
+                assert!(!contains(&bytes, secret), "{name} still tells {secret}");
+            }
+            // exiftool does not support raw AAC, which contains only frames.
+            if name != "sound.aac" {
+                assert_stripped(name, &exif_tags(&to));
+            }
+            let path = to.to_str().unwrap();
+            run(&[
+                "-xerror",
+                "-err_detect",
+                "explode",
+                "-i",
+                path,
+                "-f",
+                "null",
+                "-",
+            ]);
+            described(name, inputs, &clean);
+            // Cleaning is idempotent.
+            let mut again = Vec::new();
+            ourspace_media::clean(Cursor::new(&bytes), &mut again).unwrap();
+            assert!(again == bytes, "{name} is not the same when cleaned twice");
+        }
+    }
+
+    #[test]
+    fn corrupt_files_never_panic_and_truncated_files_are_rejected() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut numbers = Numbers(0x5EED);
+        for (name, inputs, options) in SAMPLES {
+            if matches!(name, "hevc.mp4" | "av1.mp4") {
+                continue; // nothing here looks into the codec
+            }
+            let bytes = std::fs::read(make(folder.path(), name, inputs, options)).unwrap();
+            // Truncation is undetectable in AAC, and in MP3 without a frame count.
+            let endless = name.ends_with(".aac");
+            for _ in 0..40 {
+                let cut = bytes.len() / 3 + numbers.below(bytes.len() / 3);
+                let result = clean(Cursor::new(&bytes[..cut]), &mut Vec::new());
+                // Nor can an MP4 that is cut before the next fragment's header is complete.
+                let is_boundary = bytes[cut - 3..cut + 8]
+                    .windows(4)
+                    .any(|kind| kind == b"moof");
+                assert!(
+                    endless || is_boundary || result.is_err() || whole_pages(name),
+                    "{name} cut at {cut}: {result:?}"
+                );
+            }
+            for _ in 0..150 {
+                let mut broken = bytes.clone();
+                let head = broken.len().min(3000);
+                for _ in 0..=numbers.below(4) {
+                    let at = if numbers.below(2) == 0 {
+                        numbers.below(head)
+                    } else {
+                        numbers.below(bytes.len())
+                    };
+                    broken[at] = numbers.below(256) as u8;
+                }
+                let mut out = Vec::new();
+                if let Ok(done) = clean(Cursor::new(&broken), &mut out) {
+                    assert_eq!(done.size, out.len() as u64);
+                    assert!(out.len() <= bytes.len() + 4096, "{name} grew");
+                }
+            }
+        }
+    }
 }

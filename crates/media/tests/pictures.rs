@@ -91,21 +91,6 @@ fn sizes_are_bounded_and_nothing_is_enlarged() {
 }
 
 #[test]
-fn long_pictures_are_scaled_by_their_shorter_side() {
-    for (size, scaled) in [
-        ((1080, 4000), (1080, 4000)),
-        ((1440, 4000), (1080, 3000)),
-        ((5000, 1), (5000, 1)),
-        ((100, 32_766), (50, 16_383)),
-        // A phone's screen is not long.
-        ((1080, 2400), (720, 1600)),
-    ] {
-        let made = picture(&jpeg(&quarters(size.0, size.1)), false).unwrap();
-        assert_eq!((made.wide.width, made.wide.height), scaled);
-    }
-}
-
-#[test]
 fn stray_bytes_between_segments_are_skipped() {
     let clean = jpeg(&quarters(320, 192));
     let tables = clean.windows(2).position(|two| two == [0xFF, 0xDB]);
@@ -357,6 +342,25 @@ fn corrupt_images_never_panic() {
             }
             // A corrupted, larger size either decodes slowly or is rejected.
             drop(picture(&broken, true));
+        }
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn long_pictures_are_scaled_by_their_shorter_side() {
+        for (size, scaled) in [
+            ((1080, 4000), (1080, 4000)),
+            ((1440, 4000), (1080, 3000)),
+            ((5000, 1), (5000, 1)),
+            ((100, 32_766), (50, 16_383)),
+            // A phone's screen is not long.
+            ((1080, 2400), (720, 1600)),
+        ] {
+            let made = picture(&jpeg(&quarters(size.0, size.1)), false).unwrap();
+            assert_eq!((made.wide.width, made.wide.height), scaled);
         }
     }
 }

@@ -53,59 +53,6 @@ fn a_replayed_record_of_this_device_is_no_fork() {
 }
 
 #[test]
-fn an_old_copy_reuses_no_prekey_and_keeps_the_undelivered_messages_of_the_other_history() {
-    for is_image in [true, false] {
-        let [lost, bea, cy] = three_friends();
-        let own = Peer::Account(lost.account());
-        let saved = lost.copy();
-        for _ in 0..4 {
-            Clock::advance(8 * DAY);
-            lost.tick();
-        }
-        if !is_image {
-            lost.say(Peer::Account(cy.account()), "undelivered");
-        }
-        settle(&[&lost, &bea]);
-        let ada = bring_back(&saved, is_image, Arc::new(Clock));
-        let before = root(ada.home(), ada.account());
-        ada.tick();
-        assert_eq!(root(ada.home(), ada.account()) != before, is_image);
-        ada.catch_up(&bea);
-        ada.say(Peer::Account(bea.account()), "question");
-        settle(&[&ada, &bea]);
-        bea.say(own, "answer");
-        settle(&[&ada, &bea, &cy]);
-        assert_eq!(
-            ada.reads(Peer::Account(bea.account())),
-            ["question", "answer"]
-        );
-        assert_eq!(cy.reads(own).len(), usize::from(!is_image));
-    }
-}
-
-#[test]
-fn a_copy_sends_nothing_to_a_removed_member_and_reuses_no_sequence_number() {
-    let [lost, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(User::named);
-    let id = create(&[&lost, &bea, &cy, &dan]);
-    let saved = lost.copy();
-    lost.change(id, ChatChange::Remove(cy.account()));
-    settle(&[&lost, &bea, &dan]);
-    let ada = bring_back(&saved, false, Arc::new(Clock));
-    ada.say(id, "secret");
-    ada.catch_up(&bea);
-    // An admin's copy waits for the user, who checks the members.
-    assert!(ada.held().list().unwrap().paused);
-    ada.held().resume().unwrap();
-    settle(&[&ada, &cy]);
-    assert_eq!(cy.reads(id), [""; 0]);
-    settle(&[&ada, &bea]);
-    // Dan has to ask Bea for it, by its number.
-    Clock::advance(8 * DAY);
-    settle(&[&bea, &dan]);
-    assert_eq!(dan.reads(id), ["secret"]);
-}
-
-#[test]
 fn restored_messages_wait_for_review() {
     let [lost, bea, _] = three_friends();
     let own = Peer::Account(lost.account());
@@ -125,28 +72,85 @@ fn restored_messages_wait_for_review() {
     assert!(!has(&ada, AccountProblem::HeldItems));
 }
 
-#[test]
-fn two_copies_in_use_converge_and_say_so() {
-    let [first, bea, _] = three_friends();
-    create(&[&first, &bea]);
-    let second = bring_back(&first.copy(), false, Arc::new(Clock));
-    Clock::advance(8 * DAY);
-    for round in 0..5 {
-        for one in [&first, &second] {
-            if round < 2 {
-                one.write("friends", "post", &[]);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn an_old_copy_reuses_no_prekey_and_keeps_the_undelivered_messages_of_the_other_history() {
+        for is_image in [true, false] {
+            let [lost, bea, cy] = three_friends();
+            let own = Peer::Account(lost.account());
+            let saved = lost.copy();
+            for _ in 0..4 {
+                Clock::advance(8 * DAY);
+                lost.tick();
             }
-            one.catch_up(&bea);
-            if round < 2 {
-                one.friends().confirm(None).unwrap();
+            if !is_image {
+                lost.say(Peer::Account(cy.account()), "undelivered");
             }
-            settle(&[one, &bea]);
+            settle(&[&lost, &bea]);
+            let ada = bring_back(&saved, is_image, Arc::new(Clock));
+            let before = root(ada.home(), ada.account());
+            ada.tick();
+            assert_eq!(root(ada.home(), ada.account()) != before, is_image);
+            ada.catch_up(&bea);
+            ada.say(Peer::Account(bea.account()), "question");
+            settle(&[&ada, &bea]);
+            bea.say(own, "answer");
+            settle(&[&ada, &bea, &cy]);
+            assert_eq!(
+                ada.reads(Peer::Account(bea.account())),
+                ["question", "answer"]
+            );
+            assert_eq!(cy.reads(own).len(), usize::from(!is_image));
         }
     }
-    assert_eq!([&first, &second, &bea].map(|one| one.texts().len()), [4; 3]);
-    assert_eq!(
-        root(first.home(), first.account()),
-        root(second.home(), first.account())
-    );
-    assert!(has(&first, AccountProblem::CopyInUse));
+
+    #[test]
+    fn a_copy_sends_nothing_to_a_removed_member_and_reuses_no_sequence_number() {
+        let [lost, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(User::named);
+        let id = create(&[&lost, &bea, &cy, &dan]);
+        let saved = lost.copy();
+        lost.change(id, ChatChange::Remove(cy.account()));
+        settle(&[&lost, &bea, &dan]);
+        let ada = bring_back(&saved, false, Arc::new(Clock));
+        ada.say(id, "secret");
+        ada.catch_up(&bea);
+        // An admin's copy waits for the user, who checks the members.
+        assert!(ada.held().list().unwrap().paused);
+        ada.held().resume().unwrap();
+        settle(&[&ada, &cy]);
+        assert_eq!(cy.reads(id), [""; 0]);
+        settle(&[&ada, &bea]);
+        // Dan has to ask Bea for it, by its number.
+        Clock::advance(8 * DAY);
+        settle(&[&bea, &dan]);
+        assert_eq!(dan.reads(id), ["secret"]);
+    }
+
+    #[test]
+    fn two_copies_in_use_converge_and_say_so() {
+        let [first, bea, _] = three_friends();
+        create(&[&first, &bea]);
+        let second = bring_back(&first.copy(), false, Arc::new(Clock));
+        Clock::advance(8 * DAY);
+        for round in 0..5 {
+            for one in [&first, &second] {
+                if round < 2 {
+                    one.write("friends", "post", &[]);
+                }
+                one.catch_up(&bea);
+                if round < 2 {
+                    one.friends().confirm(None).unwrap();
+                }
+                settle(&[one, &bea]);
+            }
+        }
+        assert_eq!([&first, &second, &bea].map(|one| one.texts().len()), [4; 3]);
+        assert_eq!(
+            root(first.home(), first.account()),
+            root(second.home(), first.account())
+        );
+        assert!(has(&first, AccountProblem::CopyInUse));
+    }
 }

@@ -122,69 +122,6 @@ fn tell(from: &Home, to: &Home) {
     }
 }
 
-#[test]
-fn interrupted_init_resumes_without_data_loss() {
-    let (folder, home) = empty();
-    let path = folder.path().join("home");
-    let wallet = SecretKey::generate().unwrap();
-    let successor = Successor::of(&SecretKey::generate().unwrap());
-    assert!(matches!(
-        account::leftover(&home).unwrap(),
-        Leftover::Nothing
-    ));
-    // Interrupted before the recovery phrase was shown: nothing needs saving.
-    let first = account::prepare(&home, &wallet, Some(successor), NOW).unwrap();
-    assert!(matches!(
-        account::leftover(&home).unwrap(),
-        Leftover::Nothing
-    ));
-    assert!(home.account().is_err());
-    let aside = account::set_aside(&home).unwrap().unwrap();
-    assert!(aside.join("device.json").exists());
-    assert_eq!(account::set_aside(&home).unwrap(), None);
-    // Interrupted after the account key was saved.
-    let second = account::prepare(&home, &wallet, Some(successor), NOW).unwrap();
-    assert_ne!(
-        first.identity.device.address(),
-        second.identity.device.address()
-    );
-    successor.save(&home.successor_path()).unwrap();
-    keystore::create(&home.keystore_path(), &wallet, "password").unwrap();
-    drop(home);
-    let home = account::begin(&path).unwrap();
-    let Leftover::Key(found) = account::leftover(&home).unwrap() else {
-        unreachable!("the key was not found");
-    };
-    assert_eq!(found, wallet.address());
-    let wrong = account::resume(&home, "passw0rd", NOW).unwrap_err();
-    assert!(matches!(
-        wrong,
-        InitError::Keystore(KeystoreError::WrongPassword)
-    ));
-    assert!(home.account().is_err());
-    let made = account::resume(&home, "password", NOW).unwrap();
-    assert_eq!(made.account, wallet.address());
-    let identity = Identity::load(&home).unwrap();
-    assert_eq!(
-        identity.device.address(),
-        second.identity.device.address(),
-        "the device key is used again"
-    );
-    assert_eq!(
-        identity.grant.get().grant.successor_hash,
-        successor.hash(),
-        "the commitment is the one whose words were shown"
-    );
-    // A second attempt reports that the data directory has an account or is in use.
-    assert!(matches!(
-        account::begin(&path),
-        Err(InitError::Exists { account, .. }) if account == made.account
-    ));
-    let (folder, _held) = empty();
-    let error = account::begin(&folder.path().join("home")).unwrap_err();
-    assert!(error.to_string().contains("in use"), "{error}");
-}
-
 /// Tests the error message's advice for a clock that was six months ahead.
 #[test]
 fn future_dated_signature_is_recoverable() {
@@ -448,4 +385,71 @@ fn ninth_device_is_rejected() {
     assert!(matches!(ninth, DevicesError::TooMany), "{ninth}");
     let known = Account([1; 20]);
     devices::draft(&first.home, known, true, NOW).unwrap();
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn interrupted_init_resumes_without_data_loss() {
+        let (folder, home) = empty();
+        let path = folder.path().join("home");
+        let wallet = SecretKey::generate().unwrap();
+        let successor = Successor::of(&SecretKey::generate().unwrap());
+        assert!(matches!(
+            account::leftover(&home).unwrap(),
+            Leftover::Nothing
+        ));
+        // Interrupted before the recovery phrase was shown: nothing needs saving.
+        let first = account::prepare(&home, &wallet, Some(successor), NOW).unwrap();
+        assert!(matches!(
+            account::leftover(&home).unwrap(),
+            Leftover::Nothing
+        ));
+        assert!(home.account().is_err());
+        let aside = account::set_aside(&home).unwrap().unwrap();
+        assert!(aside.join("device.json").exists());
+        assert_eq!(account::set_aside(&home).unwrap(), None);
+        // Interrupted after the account key was saved.
+        let second = account::prepare(&home, &wallet, Some(successor), NOW).unwrap();
+        assert_ne!(
+            first.identity.device.address(),
+            second.identity.device.address()
+        );
+        successor.save(&home.successor_path()).unwrap();
+        keystore::create(&home.keystore_path(), &wallet, "password").unwrap();
+        drop(home);
+        let home = account::begin(&path).unwrap();
+        let Leftover::Key(found) = account::leftover(&home).unwrap() else {
+            unreachable!("the key was not found");
+        };
+        assert_eq!(found, wallet.address());
+        let wrong = account::resume(&home, "passw0rd", NOW).unwrap_err();
+        assert!(matches!(
+            wrong,
+            InitError::Keystore(KeystoreError::WrongPassword)
+        ));
+        assert!(home.account().is_err());
+        let made = account::resume(&home, "password", NOW).unwrap();
+        assert_eq!(made.account, wallet.address());
+        let identity = Identity::load(&home).unwrap();
+        assert_eq!(
+            identity.device.address(),
+            second.identity.device.address(),
+            "the device key is used again"
+        );
+        assert_eq!(
+            identity.grant.get().grant.successor_hash,
+            successor.hash(),
+            "the commitment is the one whose words were shown"
+        );
+        // A second attempt reports that the data directory has an account or is in use.
+        assert!(matches!(
+            account::begin(&path),
+            Err(InitError::Exists { account, .. }) if account == made.account
+        ));
+        let (folder, _held) = empty();
+        let error = account::begin(&folder.path().join("home")).unwrap_err();
+        assert!(error.to_string().contains("in use"), "{error}");
+    }
 }

@@ -88,29 +88,33 @@ fn invalid_carriers_are_counted_and_leave_the_feed_intact() {
     );
 }
 
-#[test]
-fn a_flood_of_requests_is_bounded_and_does_not_displace_known_accounts() {
-    let [ada, bea] = ["ada", "bea"].map(User::named);
-    let request = |from: &User| {
-        from.add(&ada, false);
-        from.fetch(&ada, ada.account());
-        from.friends().sync().unwrap();
-        requests(from.home(), ada.account())
-    };
-    for number in 0..103 {
-        deliver(&ada, request(&User::named(&format!("stranger {number}"))));
-    }
-    let mut damaged = request(&User::named("damaged"));
-    damaged[0].delta[200] ^= 1;
-    deliver(&ada, damaged);
-    let target = ourspace_node::api::FollowTarget::Account(bea.account());
-    ada.follow(&target, &Default::default()).unwrap();
-    deliver(&ada, request(&bea));
-    ada.friends().sync().unwrap();
+mod slow {
+    use super::*;
 
-    let snapshot = ada.snapshot().unwrap();
-    assert_eq!(snapshot.friends().unwrap().len(), 101);
-    assert_eq!(snapshot.friend_stats().unwrap().dropped_requests, 4);
-    assert_eq!(ada.state(&bea), Some(Incoming));
-    assert!(carriers(&ada).is_empty(), "requests alone publish nothing");
+    #[test]
+    fn a_flood_of_requests_is_bounded_and_does_not_displace_known_accounts() {
+        let [ada, bea] = ["ada", "bea"].map(User::named);
+        let request = |from: &User| {
+            from.add(&ada, false);
+            from.fetch(&ada, ada.account());
+            from.friends().sync().unwrap();
+            requests(from.home(), ada.account())
+        };
+        for number in 0..103 {
+            deliver(&ada, request(&User::named(&format!("stranger {number}"))));
+        }
+        let mut damaged = request(&User::named("damaged"));
+        damaged[0].delta[200] ^= 1;
+        deliver(&ada, damaged);
+        let target = ourspace_node::api::FollowTarget::Account(bea.account());
+        ada.follow(&target, &Default::default()).unwrap();
+        deliver(&ada, request(&bea));
+        ada.friends().sync().unwrap();
+
+        let snapshot = ada.snapshot().unwrap();
+        assert_eq!(snapshot.friends().unwrap().len(), 101);
+        assert_eq!(snapshot.friend_stats().unwrap().dropped_requests, 4);
+        assert_eq!(ada.state(&bea), Some(Incoming));
+        assert!(carriers(&ada).is_empty(), "requests alone publish nothing");
+    }
 }

@@ -75,11 +75,6 @@ fn only_the_authors_of_a_change_publish_among_6() {
 }
 
 #[test]
-fn only_the_authors_of_a_change_publish_among_12() {
-    only_the_authors_of_a_change_publish(12);
-}
-
-#[test]
 fn a_message_is_encrypted_again_once_for_members_who_turn_up_slowly() {
     let users = users(12);
     let all = Vec::from_iter(&users);
@@ -109,43 +104,6 @@ fn a_message_is_encrypted_again_once_for_members_who_turn_up_slowly() {
         one.tick();
         assert_eq!(one.reads(id), ["Hello"]);
     }
-}
-
-#[test]
-fn a_large_group_relays_a_removal_with_the_next_message_or_after_a_day() {
-    let users = users(7);
-    let all = Vec::from_iter(&users);
-    let id = create(&all);
-    all[0].change(id, ChatChange::Remove(all[6].account()));
-    settle(&all[..3]);
-    all[1].say(id, "Hello");
-    settle(&[all[1], all[3]]);
-    assert_eq!(joined(all[3], id), 6);
-    Clock::advance(DAY);
-    settle(&[all[2], all[4]]);
-    assert_eq!(joined(all[4], id), 6);
-}
-
-#[test]
-fn a_new_member_sends_the_others_nothing_about_the_groups_past() {
-    let users = users(8);
-    let all = Vec::from_iter(&users);
-    let id = create(&all[..7]);
-    all[0].say(id, "Before");
-    all[0].change(id, ChatChange::Remove(all[6].account()));
-    settle(&all);
-    invite(id, all[0], all[7], &all[1..6]);
-    settle(&all);
-    assert_eq!(joined(all[1], id), 7);
-    let reader = all[7].home().store().read().unwrap();
-    let slots: Vec<serde_json::Value> = reader.settings_under("chat.outbox/").unwrap();
-    assert_eq!(
-        slots
-            .iter()
-            .map(|slot| slot["readers"].as_object().unwrap().len())
-            .max(),
-        Some(1)
-    );
 }
 
 #[test]
@@ -198,34 +156,6 @@ fn a_burst_that_overflows_the_outbox_is_repaired_only_after_its_time_in_transit(
 }
 
 #[test]
-fn a_large_group_repairs_what_a_new_member_has_missed() {
-    let users = users(8);
-    let all = Vec::from_iter(&users);
-    let id = all[0]
-        .chats()
-        .create(
-            "Family",
-            &Vec::from_iter(all[1..7].iter().map(|one| one.account())),
-        )
-        .unwrap()
-        .id;
-    settle(&all[..7]);
-    all[1..6]
-        .iter()
-        .for_each(|one| one.change(id, ChatChange::Join));
-    settle(&all[..7]);
-    // One joins while another is invited, and neither knows of the other.
-    all[6].change(id, ChatChange::Join);
-    settle(&all[1..7]);
-    invite(id, all[0], all[7], &[]);
-    (0..2).for_each(|_| settle(&all));
-    assert_eq!(
-        Vec::from_iter(all.iter().map(|one| joined(one, id))),
-        [8; 8]
-    );
-}
-
-#[test]
 fn a_message_takes_as_many_sql_steps_after_ten_times_as_many() {
     let [ada, bea] = ["ada", "bea"].map(User::named);
     let id = create(&[&ada, &bea]);
@@ -267,35 +197,109 @@ fn a_change_of_members_takes_as_many_sql_steps_after_ten_times_as_many_messages(
     );
 }
 
-#[test]
-fn a_new_member_enters_a_large_group_whose_inviter_has_gone_offline() {
-    let users = users(7);
-    let all = Vec::from_iter(&users);
-    let id = create(&all[..6]);
-    all[0].change(id, ChatChange::Add(vec![all[6].account()]));
-    settle(&all);
-    all[6].change(id, ChatChange::Join);
-    all[1].say(id, "Welcome");
-    all[6].tick();
-    all[6].fetch(all[0], all[0].account());
-    (0..3).for_each(|_| settle(&all[1..]));
-    assert_eq!(joined(all[2], id), 7);
-    assert_eq!(all[6].reads(id), ["Welcome"]);
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn a_new_member_does_not_wait_for_an_inviter_who_has_left() {
-    let users = users(7);
-    let all = Vec::from_iter(&users);
-    let id = create(&all[..6]);
-    all[0].change(id, ChatChange::Add(vec![all[6].account()]));
-    settle(&all);
-    all[0].change(id, ChatChange::Leave);
-    settle(&all);
-    all[6].change(id, ChatChange::Join);
-    all[6].tick();
-    all[6].fetch(all[0], all[0].account());
-    (0..2).for_each(|_| all[6].tick());
-    let reader = all[6].home().store().read().unwrap();
-    assert_eq!(reader.private().unwrap().chat_members().unwrap().len(), 5);
+    #[test]
+    fn only_the_authors_of_a_change_publish_among_12() {
+        only_the_authors_of_a_change_publish(12);
+    }
+
+    #[test]
+    fn a_large_group_relays_a_removal_with_the_next_message_or_after_a_day() {
+        let users = users(7);
+        let all = Vec::from_iter(&users);
+        let id = create(&all);
+        all[0].change(id, ChatChange::Remove(all[6].account()));
+        settle(&all[..3]);
+        all[1].say(id, "Hello");
+        settle(&[all[1], all[3]]);
+        assert_eq!(joined(all[3], id), 6);
+        Clock::advance(DAY);
+        settle(&[all[2], all[4]]);
+        assert_eq!(joined(all[4], id), 6);
+    }
+
+    #[test]
+    fn a_new_member_sends_the_others_nothing_about_the_groups_past() {
+        let users = users(8);
+        let all = Vec::from_iter(&users);
+        let id = create(&all[..7]);
+        all[0].say(id, "Before");
+        all[0].change(id, ChatChange::Remove(all[6].account()));
+        settle(&all);
+        invite(id, all[0], all[7], &all[1..6]);
+        settle(&all);
+        assert_eq!(joined(all[1], id), 7);
+        let reader = all[7].home().store().read().unwrap();
+        let slots: Vec<serde_json::Value> = reader.settings_under("chat.outbox/").unwrap();
+        assert_eq!(
+            slots
+                .iter()
+                .map(|slot| slot["readers"].as_object().unwrap().len())
+                .max(),
+            Some(1)
+        );
+    }
+
+    #[test]
+    fn a_large_group_repairs_what_a_new_member_has_missed() {
+        let users = users(8);
+        let all = Vec::from_iter(&users);
+        let id = all[0]
+            .chats()
+            .create(
+                "Family",
+                &Vec::from_iter(all[1..7].iter().map(|one| one.account())),
+            )
+            .unwrap()
+            .id;
+        settle(&all[..7]);
+        all[1..6]
+            .iter()
+            .for_each(|one| one.change(id, ChatChange::Join));
+        settle(&all[..7]);
+        // One joins while another is invited, and neither knows of the other.
+        all[6].change(id, ChatChange::Join);
+        settle(&all[1..7]);
+        invite(id, all[0], all[7], &[]);
+        (0..2).for_each(|_| settle(&all));
+        assert_eq!(
+            Vec::from_iter(all.iter().map(|one| joined(one, id))),
+            [8; 8]
+        );
+    }
+
+    #[test]
+    fn a_new_member_enters_a_large_group_whose_inviter_has_gone_offline() {
+        let users = users(7);
+        let all = Vec::from_iter(&users);
+        let id = create(&all[..6]);
+        all[0].change(id, ChatChange::Add(vec![all[6].account()]));
+        settle(&all);
+        all[6].change(id, ChatChange::Join);
+        all[1].say(id, "Welcome");
+        all[6].tick();
+        all[6].fetch(all[0], all[0].account());
+        (0..3).for_each(|_| settle(&all[1..]));
+        assert_eq!(joined(all[2], id), 7);
+        assert_eq!(all[6].reads(id), ["Welcome"]);
+    }
+
+    #[test]
+    fn a_new_member_does_not_wait_for_an_inviter_who_has_left() {
+        let users = users(7);
+        let all = Vec::from_iter(&users);
+        let id = create(&all[..6]);
+        all[0].change(id, ChatChange::Add(vec![all[6].account()]));
+        settle(&all);
+        all[0].change(id, ChatChange::Leave);
+        settle(&all);
+        all[6].change(id, ChatChange::Join);
+        all[6].tick();
+        all[6].fetch(all[0], all[0].account());
+        (0..2).for_each(|_| all[6].tick());
+        let reader = all[6].home().store().read().unwrap();
+        assert_eq!(reader.private().unwrap().chat_members().unwrap().len(), 5);
+    }
 }

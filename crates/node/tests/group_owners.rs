@@ -53,43 +53,47 @@ fn a_group_outlives_one_owner_after_another() {
     );
 }
 
-#[test]
-fn of_two_handovers_at_once_the_earlier_counts_and_nothing_is_lost() {
-    let [ada, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(User::named);
-    let laptop = second_device(&ada);
-    let id = create(&[&ada, &bea, &cy, &dan]);
-    settle(&[&ada, &laptop, &bea, &cy]);
-    ada.change(id, ChatChange::Owner(bea.account()));
-    laptop.change(id, ChatChange::Owner(cy.account()));
-    assert_owner(id, &[&laptop, &cy], &cy);
-    cy.change(id, ChatChange::Remove(dan.account()));
-    assert_owner(id, &[&ada, &laptop, &bea, &cy], &bea);
-    assert_eq!(cy.group(id).other_handover, Some(cy.account()));
-    assert_eq!(bea.group(id).members.len(), 3);
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn without_a_vault_a_new_device_is_invited_to_its_groups() {
-    let [lost, bea] = ["ada", "bea"].map(User::named);
-    let id = create(&[&lost, &bea]);
-    let ada = User::of(Setup::of("ada"));
-    ada.fetch(&bea, ada.account());
-    settle(&[&ada, &bea]);
-    assert_eq!(ada.group(id).state, ChatState::Invited);
-    ada.change(id, ChatChange::Join);
-    bea.say(id, "welcome back");
-    assert_owner(id, &[&ada, &bea], &ada);
-    assert_eq!(ada.reads(id), ["welcome back"]);
-}
+    #[test]
+    fn of_two_handovers_at_once_the_earlier_counts_and_nothing_is_lost() {
+        let [ada, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(User::named);
+        let laptop = second_device(&ada);
+        let id = create(&[&ada, &bea, &cy, &dan]);
+        settle(&[&ada, &laptop, &bea, &cy]);
+        ada.change(id, ChatChange::Owner(bea.account()));
+        laptop.change(id, ChatChange::Owner(cy.account()));
+        assert_owner(id, &[&laptop, &cy], &cy);
+        cy.change(id, ChatChange::Remove(dan.account()));
+        assert_owner(id, &[&ada, &laptop, &bea, &cy], &bea);
+        assert_eq!(cy.group(id).other_handover, Some(cy.account()));
+        assert_eq!(bea.group(id).members.len(), 3);
+    }
 
-#[test]
-fn a_second_invitation_is_accepted_once_if_the_first_was_never_answered() {
-    let [ada, bea] = ["ada", "bea"].map(User::named);
-    let id = ada.chats().create("Family", &[bea.account()]).unwrap().id;
-    settle(&[&ada, &bea]);
-    ada.change(id, ChatChange::Remove(bea.account()));
-    invite(id, &ada, &bea, &[]);
-    let members = ada.group(id).members;
-    assert!(members.iter().all(|one| one.joined));
-    assert!(members.iter().any(|one| one.account == bea.account()));
+    #[test]
+    fn without_a_vault_a_new_device_is_invited_to_its_groups() {
+        let [lost, bea] = ["ada", "bea"].map(User::named);
+        let id = create(&[&lost, &bea]);
+        let ada = User::of(Setup::of("ada"));
+        ada.fetch(&bea, ada.account());
+        settle(&[&ada, &bea]);
+        assert_eq!(ada.group(id).state, ChatState::Invited);
+        ada.change(id, ChatChange::Join);
+        bea.say(id, "welcome back");
+        assert_owner(id, &[&ada, &bea], &ada);
+        assert_eq!(ada.reads(id), ["welcome back"]);
+    }
+
+    #[test]
+    fn a_second_invitation_is_accepted_once_if_the_first_was_never_answered() {
+        let [ada, bea] = ["ada", "bea"].map(User::named);
+        let id = ada.chats().create("Family", &[bea.account()]).unwrap().id;
+        settle(&[&ada, &bea]);
+        ada.change(id, ChatChange::Remove(bea.account()));
+        invite(id, &ada, &bea, &[]);
+        let members = ada.group(id).members;
+        assert!(members.iter().all(|one| one.joined));
+        assert!(members.iter().any(|one| one.account == bea.account()));
+    }
 }

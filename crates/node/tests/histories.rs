@@ -3,6 +3,7 @@
 //! nothing that was canceled is sent.
 
 mod chats;
+mod more_slow;
 
 use std::{
     collections::BTreeSet,
@@ -405,44 +406,6 @@ fn nobody_removed_reads_anything_newer_and_nothing_is_lost() {
     run(2..3);
 }
 
-/// The seed of the default run does not post from a backup that predates a removal.
-#[test]
-fn a_friend_removed_after_the_backup_reads_nothing_after_the_restore() {
-    let mut world = World::new(0);
-    world.back_up();
-    world.toggle_friend();
-    world.restore(true);
-    assert_eq!(world.secrets.len(), 1);
-    world.check();
-}
-
-#[test]
-fn a_copy_from_before_a_revocation_gets_the_later_changes_from_the_vault() {
-    let mut world = World::new(0);
-    world.restore(false);
-    world.copy();
-    world.revoke();
-    world.toggle_friend();
-    world.toggle_member();
-    world.post(false);
-    world.bring_back(false);
-    world.check();
-}
-
-#[test]
-fn a_copy_that_returns_twice_within_an_hour_sends_nothing_canceled() {
-    let mut world = World::new(0);
-    for _ in 0..2 {
-        world.copies.clear();
-        world.copy();
-        world.bring_back(true);
-        let held = world.owner.held().list().unwrap().items;
-        assert!(held.iter().any(|one| one.text == "canceled"));
-        world.owner.held().discard(None).unwrap();
-    }
-    world.check();
-}
-
 #[test]
 fn a_successor_that_sees_the_thiefs_claim_first_republishes_none_of_their_posts() {
     let around = Arc::default();
@@ -466,34 +429,44 @@ fn a_successor_that_sees_the_thiefs_claim_first_republishes_none_of_their_posts(
     assert_eq!(heir.texts(), [""; 0]);
 }
 
-macro_rules! more_histories {
-    ($($name:ident: $first:literal,)*) => {$(
-        #[test]
-        fn $name() {
-            run($first..$first + 10);
-        }
-    )*};
-}
+mod slow {
+    use super::*;
 
-more_histories! {
-    more_histories_from_0: 0,
-    more_histories_from_10: 10,
-    more_histories_from_20: 20,
-    more_histories_from_30: 30,
-    more_histories_from_40: 40,
-    more_histories_from_50: 50,
-    more_histories_from_60: 60,
-    more_histories_from_70: 70,
-    more_histories_from_80: 80,
-    more_histories_from_90: 90,
-    more_histories_from_100: 100,
-    more_histories_from_110: 110,
-    more_histories_from_120: 120,
-    more_histories_from_130: 130,
-    more_histories_from_140: 140,
-    more_histories_from_150: 150,
-    more_histories_from_160: 160,
-    more_histories_from_170: 170,
-    more_histories_from_180: 180,
-    more_histories_from_190: 190,
+    /// The seed of the default run does not post from a backup that predates a removal.
+    #[test]
+    fn a_friend_removed_after_the_backup_reads_nothing_after_the_restore() {
+        let mut world = World::new(0);
+        world.back_up();
+        world.toggle_friend();
+        world.restore(true);
+        assert_eq!(world.secrets.len(), 1);
+        world.check();
+    }
+
+    #[test]
+    fn a_copy_from_before_a_revocation_gets_the_later_changes_from_the_vault() {
+        let mut world = World::new(0);
+        world.restore(false);
+        world.copy();
+        world.revoke();
+        world.toggle_friend();
+        world.toggle_member();
+        world.post(false);
+        world.bring_back(false);
+        world.check();
+    }
+
+    #[test]
+    fn a_copy_that_returns_twice_within_an_hour_sends_nothing_canceled() {
+        let mut world = World::new(0);
+        for _ in 0..2 {
+            world.copies.clear();
+            world.copy();
+            world.bring_back(true);
+            let held = world.owner.held().list().unwrap().items;
+            assert!(held.iter().any(|one| one.text == "canceled"));
+            world.owner.held().discard(None).unwrap();
+        }
+        world.check();
+    }
 }

@@ -293,57 +293,6 @@ fn invalid_dates_and_oversized_text_are_normalized() {
 }
 
 #[test]
-fn invalid_feeds_are_rejected_without_side_effects() {
-    let fixture = Fixture::new();
-    fixture.import(&rss(TWO));
-    for (what, says) in [
-        (b"".to_vec(), "the file is empty"),
-        (b"{\"a\":1}".to_vec(), "this is JSON, but not a JSON Feed"),
-        (b"{}".to_vec(), "this is JSON, but not a JSON Feed"),
-        (b"[]".to_vec(), "this is not a recognized feed format"),
-        (b"[".repeat(200_000), "this is not a recognized feed format"),
-        (b"<html><body>x</body></html>".to_vec(), "this is XML or HTML, but not an RSS"),
-        (b"\x00\x01\x02".to_vec(), "this is not a recognized feed format"),
-        (rss(TWO).into_bytes()[..200].to_vec(), "the file is truncated"),
-        (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{".to_vec(), "the file is truncated"),
-        (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{]}".to_vec(), "damaged near line 1"),
-        (format!("<rss>{}", "<x>".repeat(200_000)).into_bytes(), "is nested more than"),
-        (format!("{{\"items\":{}", "[".repeat(200_000)).into_bytes(), "is nested more than"),
-        (rss(&format!("<item><description>{}</description></item>", "x".repeat(100_000_000))).into_bytes(), "larger than 32 MiB"),
-        (format!("{{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{{\"content_text\":\"{}\"}}]}}", "x".repeat(40_000_000)).into_bytes(), "larger than 32 MiB"),
-    ] {
-        let message = fixture.refused(&what);
-        assert!(message.contains(says), "{message}");
-        assert!(message.contains("nothing was imported"), "{message}");
-    }
-    let folder = fixture.folder.path();
-    fs::create_dir_all(folder.join("empty")).unwrap();
-    fs::create_dir_all(folder.join("odd/feed.xml")).unwrap();
-    std::os::unix::fs::symlink("loop", folder.join("loop")).unwrap();
-    for (name, says) in [
-        ("missing", "no such file or folder"),
-        ("feed/x", "part of the path is a file, not a folder"),
-        ("loop", "a symbolic link loop"),
-        ("empty", "no feed found (looked for outbox.json"),
-        ("odd", "no feed found (looked for outbox.json"),
-    ] {
-        let result = import(
-            &fixture.setup.home,
-            NOW,
-            Source::Path(&folder.join(name)),
-            Options::default(),
-            &mut |_| {},
-        );
-        let message = result.unwrap_err().to_string();
-        assert!(
-            message.contains(says) && message.contains("nothing was imported"),
-            "{message}"
-        );
-        assert!(!message.contains("os error"), "{message}");
-    }
-}
-
-#[test]
 fn import_reads_from_named_pipe() {
     let fixture = Fixture::new();
     let pipe = fixture.folder.path().join("pipe");
@@ -362,13 +311,6 @@ fn import_reads_from_named_pipe() {
     );
     assert_eq!(counts(&report.unwrap()), [2, 2, 0, 0]);
     writer.join().unwrap();
-}
-
-#[test]
-fn a_million_empty_posts_are_skipped() {
-    let fixture = Fixture::new();
-    let report = fixture.import(&rss(&"<item/>".repeat(1_000_000)));
-    assert_eq!(counts(&report), [1_000_000, 0, 0, 1_000_000]);
 }
 
 #[test]
@@ -431,5 +373,67 @@ fn endless_non_feed_input_is_rejected_early() {
             message.contains("this is not a recognized feed format"),
             "{message}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn invalid_feeds_are_rejected_without_side_effects() {
+        let fixture = Fixture::new();
+        fixture.import(&rss(TWO));
+        for (what, says) in [
+        (b"".to_vec(), "the file is empty"),
+        (b"{\"a\":1}".to_vec(), "this is JSON, but not a JSON Feed"),
+        (b"{}".to_vec(), "this is JSON, but not a JSON Feed"),
+        (b"[]".to_vec(), "this is not a recognized feed format"),
+        (b"[".repeat(200_000), "this is not a recognized feed format"),
+        (b"<html><body>x</body></html>".to_vec(), "this is XML or HTML, but not an RSS"),
+        (b"\x00\x01\x02".to_vec(), "this is not a recognized feed format"),
+        (rss(TWO).into_bytes()[..200].to_vec(), "the file is truncated"),
+        (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{".to_vec(), "the file is truncated"),
+        (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{]}".to_vec(), "damaged near line 1"),
+        (format!("<rss>{}", "<x>".repeat(200_000)).into_bytes(), "is nested more than"),
+        (format!("{{\"items\":{}", "[".repeat(200_000)).into_bytes(), "is nested more than"),
+        (rss(&format!("<item><description>{}</description></item>", "x".repeat(100_000_000))).into_bytes(), "larger than 32 MiB"),
+        (format!("{{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{{\"content_text\":\"{}\"}}]}}", "x".repeat(40_000_000)).into_bytes(), "larger than 32 MiB"),
+    ] {
+        let message = fixture.refused(&what);
+        assert!(message.contains(says), "{message}");
+        assert!(message.contains("nothing was imported"), "{message}");
+    }
+        let folder = fixture.folder.path();
+        fs::create_dir_all(folder.join("empty")).unwrap();
+        fs::create_dir_all(folder.join("odd/feed.xml")).unwrap();
+        std::os::unix::fs::symlink("loop", folder.join("loop")).unwrap();
+        for (name, says) in [
+            ("missing", "no such file or folder"),
+            ("feed/x", "part of the path is a file, not a folder"),
+            ("loop", "a symbolic link loop"),
+            ("empty", "no feed found (looked for outbox.json"),
+            ("odd", "no feed found (looked for outbox.json"),
+        ] {
+            let result = import(
+                &fixture.setup.home,
+                NOW,
+                Source::Path(&folder.join(name)),
+                Options::default(),
+                &mut |_| {},
+            );
+            let message = result.unwrap_err().to_string();
+            assert!(
+                message.contains(says) && message.contains("nothing was imported"),
+                "{message}"
+            );
+            assert!(!message.contains("os error"), "{message}");
+        }
+    }
+
+    #[test]
+    fn a_million_empty_posts_are_skipped() {
+        let fixture = Fixture::new();
+        let report = fixture.import(&rss(&"<item/>".repeat(1_000_000)));
+        assert_eq!(counts(&report), [1_000_000, 0, 0, 1_000_000]);
     }
 }

@@ -339,31 +339,6 @@ fn archives_with_links_or_device_files_are_rejected() {
 }
 
 #[test]
-fn decompression_bombs_are_rejected() {
-    let setup = Setup::new();
-    // 150 MB of one letter compresses to 150 kB. It is never inflated into memory.
-    let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
-    let blank = vec![b'x'; 1 << 20];
-    (0..150).for_each(|_| gzip.write_all(&blank).unwrap());
-    let message = refused(&setup, &gzip.finish().unwrap());
-    assert!(
-        message.contains("100 times") || message.contains("damaged"),
-        "{message}"
-    );
-    let big = ("outbox.json".to_owned(), vec![b' '; 150 << 20]);
-    assert!(refused(&setup, &zipped(&[big])).contains("100 times"));
-    // Nested archives are not opened.
-    let mut inner = zipped(&[("0".into(), vec![0; 1 << 20])]);
-    for _ in 0..5 {
-        let copies: Vec<_> = (0..16)
-            .map(|n| (format!("{n}.zip"), inner.clone()))
-            .collect();
-        inner = zipped(&copies);
-    }
-    assert!(refused(&setup, &inner).contains("no feed found"));
-}
-
-#[test]
 fn directory_import_ignores_symlinks_to_outside_files() {
     let setup = Setup::new();
     let folder = TempDir::new().unwrap();
@@ -464,4 +439,33 @@ fn export_from_another_account_imports_as_posts() {
     assert!(report.added > 5 && report.updated == 0, "{report:?}");
     let again = run(&setup, folder.path(), Options::default()).unwrap();
     assert_eq!((again.added, again.updated), (0, 0), "{again:?}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn decompression_bombs_are_rejected() {
+        let setup = Setup::new();
+        // 150 MB of one letter compresses to 150 kB. It is never inflated into memory.
+        let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
+        let blank = vec![b'x'; 1 << 20];
+        (0..150).for_each(|_| gzip.write_all(&blank).unwrap());
+        let message = refused(&setup, &gzip.finish().unwrap());
+        assert!(
+            message.contains("100 times") || message.contains("damaged"),
+            "{message}"
+        );
+        let big = ("outbox.json".to_owned(), vec![b' '; 150 << 20]);
+        assert!(refused(&setup, &zipped(&[big])).contains("100 times"));
+        // Nested archives are not opened.
+        let mut inner = zipped(&[("0".into(), vec![0; 1 << 20])]);
+        for _ in 0..5 {
+            let copies: Vec<_> = (0..16)
+                .map(|n| (format!("{n}.zip"), inner.clone()))
+                .collect();
+            inner = zipped(&copies);
+        }
+        assert!(refused(&setup, &inner).contains("no feed found"));
+    }
 }

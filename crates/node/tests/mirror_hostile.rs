@@ -324,59 +324,6 @@ fn corrupt_files_and_directories_never_panic() {
 }
 
 #[test]
-fn corrupt_deltas_never_panic() {
-    let author = filled();
-    let account = author.account();
-    let reader = follower(account);
-    let whole = Spoilt::of(&author);
-    whole.fetched(&reader, 0).unwrap();
-    let base = root(&reader.home, account);
-    let mut post = item(90);
-    post.date = NOW;
-    let delta = Delta {
-        base,
-        changes: Changes {
-            items: vec![post],
-            tombstones: vec![Tombstone {
-                date: NOW,
-                id: id(4),
-            }],
-            ..Changes::default()
-        },
-    };
-    let delta = delta.to_bytes().unwrap();
-    let mut random = Random::new(3);
-    let mut early = 0;
-    for n in 1..=10_000 {
-        let mut bytes = delta.clone();
-        for _ in 0..=random.below(3) {
-            random.mutate(&mut bytes);
-        }
-        // Test only a sample of the mutants that do not parse.
-        if Delta::from_bytes(&bytes, &sha256(&bytes)).is_err() && n % 10 > 0 {
-            continue;
-        }
-        // Sign the mutant, as only the author could.
-        let record = signed(n, whole.root.cid, &bytes);
-        match apply(&reader.home, &record, &bytes) {
-            Ok(Applied::Fetch { early: some }) => early += some.len(),
-            Ok(Applied::Nothing(_) | Applied::Whole { .. }) => {}
-            Err(MirrorError::NotTheDelta) => assert!(bytes.is_empty() || bytes.len() > 16_384),
-            Err(error) => panic!("{error}"),
-        }
-    }
-    assert!(early > 0, "no mutant was a delta");
-    // Bytes that do not match the record's delta hash are rejected.
-    let record = signed(20_000, whole.root.cid, &delta);
-    let given = apply(&reader.home, &record, b"something else");
-    assert!(matches!(given, Err(MirrorError::NotTheDelta)));
-    // The full tree overrides all of those deltas.
-    let record = signed(30_000, whole.root.cid, &[]);
-    take(&reader.home, std::slice::from_ref(&record)).unwrap();
-    assert_eq!(root(&reader.home, account), base);
-}
-
-#[test]
 fn revocation_removes_posts_from_revoked_device() {
     let author = filled();
     let account = author.account();
@@ -433,4 +380,61 @@ fn revocation_removes_posts_from_revoked_device() {
     assert_eq!(came(), 0);
     let reader = reader.home.store().read().unwrap();
     assert_eq!(reader.media(account).unwrap().files_here, files);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn corrupt_deltas_never_panic() {
+        let author = filled();
+        let account = author.account();
+        let reader = follower(account);
+        let whole = Spoilt::of(&author);
+        whole.fetched(&reader, 0).unwrap();
+        let base = root(&reader.home, account);
+        let mut post = item(90);
+        post.date = NOW;
+        let delta = Delta {
+            base,
+            changes: Changes {
+                items: vec![post],
+                tombstones: vec![Tombstone {
+                    date: NOW,
+                    id: id(4),
+                }],
+                ..Changes::default()
+            },
+        };
+        let delta = delta.to_bytes().unwrap();
+        let mut random = Random::new(3);
+        let mut early = 0;
+        for n in 1..=10_000 {
+            let mut bytes = delta.clone();
+            for _ in 0..=random.below(3) {
+                random.mutate(&mut bytes);
+            }
+            // Test only a sample of the mutants that do not parse.
+            if Delta::from_bytes(&bytes, &sha256(&bytes)).is_err() && n % 10 > 0 {
+                continue;
+            }
+            // Sign the mutant, as only the author could.
+            let record = signed(n, whole.root.cid, &bytes);
+            match apply(&reader.home, &record, &bytes) {
+                Ok(Applied::Fetch { early: some }) => early += some.len(),
+                Ok(Applied::Nothing(_) | Applied::Whole { .. }) => {}
+                Err(MirrorError::NotTheDelta) => assert!(bytes.is_empty() || bytes.len() > 16_384),
+                Err(error) => panic!("{error}"),
+            }
+        }
+        assert!(early > 0, "no mutant was a delta");
+        // Bytes that do not match the record's delta hash are rejected.
+        let record = signed(20_000, whole.root.cid, &delta);
+        let given = apply(&reader.home, &record, b"something else");
+        assert!(matches!(given, Err(MirrorError::NotTheDelta)));
+        // The full tree overrides all of those deltas.
+        let record = signed(30_000, whole.root.cid, &[]);
+        take(&reader.home, std::slice::from_ref(&record)).unwrap();
+        assert_eq!(root(&reader.home, account), base);
+    }
 }

@@ -243,67 +243,6 @@ pub(crate) fn waiting(room: &TestNode, of: Account) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
-    let wires = Arc::new(Mutex::new(Wires::default()));
-    let author = Setup::of("author");
-    let friend = Setup::of("friend");
-    follow(
-        &author.home,
-        NOW,
-        friend.account(),
-        AccountOptions::default(),
-    )
-    .unwrap();
-    let item = post(&author.home, "what do you think?", Relation::Post);
-    let to = (author.account(), item);
-    let author = start_node(author, "author", &wires, None);
-    let friend = start_node(friend, "friend", &wires, None);
-    let target = Target::Item(to.0, to.1);
-    post(&friend.home, "well done", Relation::Reply(target));
-    until("the friend's reply", || waiting(&author, to.0) == 1).await;
-    // Each is signed by a different key, and verified.
-    for at in 0..SPAM {
-        let spam = input(&format!("spammer {at}"), to, at % 2);
-        author.inputs.send(spam).await.unwrap();
-    }
-    let honest = input("an honest stranger", to, 99);
-    author.inputs.send(honest).await.unwrap();
-    let all = 1 + limits::MAILBOX_STRANGERS;
-    until("a full share", || waiting(&author, to.0) == all).await;
-    let seen = |by: &str| {
-        let all = notifications(&author.home, None, 1_000).unwrap();
-        all.iter().any(|one| {
-            let item = one.item.as_ref();
-            item.is_some_and(|item| item.content.content_text == by)
-        })
-    };
-    until("the honest stranger", || seen("by an honest stranger")).await;
-    assert!(seen("well done"));
-    let page = |before, limit| notifications(&author.home, before, limit).unwrap();
-    let first = page(None, 10);
-    assert_eq!(page(Cursor::parse(&first[4].cursor), 5), first[5..]);
-    assert_eq!(waiting(&author, to.0), all);
-    // A bad signature and a mismatched delta are protocol violations.
-    assert!(wires.lock().unwrap().faults.is_empty());
-    let (mut record, delta) = reply("a forger", to);
-    *record.last_mut().unwrap() ^= 1;
-    let (good, _) = reply("a liar", to);
-    for (record, delta) in [(record, delta.clone()), (good, delta)] {
-        let target = to.0;
-        let mail = Mail::Notice {
-            target,
-            record,
-            delta,
-        };
-        let from = "a forger".to_owned();
-        let origin = 1;
-        let input = Letter::Mail { from, origin, mail };
-        author.inputs.send(input).await.unwrap();
-    }
-    until("two faults", || wires.lock().unwrap().faults.len() == 2).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn mirrors_converge_on_notices_and_deletions() {
     let wires = Arc::new(Mutex::new(Wires::default()));
     let author = Setup::of("author");
@@ -437,4 +376,69 @@ fn bulk_deletion_notifies_reply_recipient() {
         .unwrap()
         .notice(other, (setup.account(), answer));
     assert!(told.unwrap().unwrap().entry.gone);
+}
+
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
+        let wires = Arc::new(Mutex::new(Wires::default()));
+        let author = Setup::of("author");
+        let friend = Setup::of("friend");
+        follow(
+            &author.home,
+            NOW,
+            friend.account(),
+            AccountOptions::default(),
+        )
+        .unwrap();
+        let item = post(&author.home, "what do you think?", Relation::Post);
+        let to = (author.account(), item);
+        let author = start_node(author, "author", &wires, None);
+        let friend = start_node(friend, "friend", &wires, None);
+        let target = Target::Item(to.0, to.1);
+        post(&friend.home, "well done", Relation::Reply(target));
+        until("the friend's reply", || waiting(&author, to.0) == 1).await;
+        // Each is signed by a different key, and verified.
+        for at in 0..SPAM {
+            let spam = input(&format!("spammer {at}"), to, at % 2);
+            author.inputs.send(spam).await.unwrap();
+        }
+        let honest = input("an honest stranger", to, 99);
+        author.inputs.send(honest).await.unwrap();
+        let all = 1 + limits::MAILBOX_STRANGERS;
+        until("a full share", || waiting(&author, to.0) == all).await;
+        let seen = |by: &str| {
+            let all = notifications(&author.home, None, 1_000).unwrap();
+            all.iter().any(|one| {
+                let item = one.item.as_ref();
+                item.is_some_and(|item| item.content.content_text == by)
+            })
+        };
+        until("the honest stranger", || seen("by an honest stranger")).await;
+        assert!(seen("well done"));
+        let page = |before, limit| notifications(&author.home, before, limit).unwrap();
+        let first = page(None, 10);
+        assert_eq!(page(Cursor::parse(&first[4].cursor), 5), first[5..]);
+        assert_eq!(waiting(&author, to.0), all);
+        // A bad signature and a mismatched delta are protocol violations.
+        assert!(wires.lock().unwrap().faults.is_empty());
+        let (mut record, delta) = reply("a forger", to);
+        *record.last_mut().unwrap() ^= 1;
+        let (good, _) = reply("a liar", to);
+        for (record, delta) in [(record, delta.clone()), (good, delta)] {
+            let target = to.0;
+            let mail = Mail::Notice {
+                target,
+                record,
+                delta,
+            };
+            let from = "a forger".to_owned();
+            let origin = 1;
+            let input = Letter::Mail { from, origin, mail };
+            author.inputs.send(input).await.unwrap();
+        }
+        until("two faults", || wires.lock().unwrap().faults.len() == 2).await;
+    }
 }

@@ -84,59 +84,6 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn interrupted_export_leaves_site_consistent() {
-    let setup = filled();
-    let folder = TempDir::new().unwrap();
-    let old = folder.path().join("old");
-    let site = folder.path().join("site");
-    exported(&setup, &old);
-    let before = ByRecord(&old).read();
-    change(&setup);
-    let mut stop = 0;
-    let mut seen = [0, 0];
-    loop {
-        // Every third export starts from the old site; the others resume the interrupted one.
-        if stop % 3 == 0 {
-            fs::remove_dir_all(&site).ok();
-            copy(&old, &site);
-        }
-        let mut steps = 0;
-        let result = export(&setup.home, &site, None, &mut |step| {
-            if matches!(step, Step::Write(_) | Step::Remove(_)) {
-                steps += 1;
-            }
-            if steps > stop {
-                ControlFlow::Break(())
-            } else {
-                ControlFlow::Continue(())
-            }
-        });
-        let found = ByRecord(&site).read();
-        let report = verified(&site);
-        if result.is_ok() {
-            if stop % 3 == 0 {
-                break;
-            }
-            assert!(report.valid, "{:?}", report.errors);
-        } else {
-            assert!(matches!(result, Err(ExportError::Stopped)));
-            assert_eq!(
-                report.state,
-                State::Unfinished,
-                "{stop}: {:?}",
-                report.errors
-            );
-            assert!(!report.valid);
-            let is_old = found == before;
-            seen[usize::from(is_old)] += 1;
-        }
-        stop += 1;
-    }
-    assert!(seen[0] > 2 && seen[1] > 15, "{seen:?}");
-    assert_complete(&site);
-}
-
-#[test]
 fn interrupted_first_export_is_detected_and_resumes() {
     let setup = filled();
     let folder = TempDir::new().unwrap();
@@ -276,5 +223,62 @@ fn staged_upload_is_incomplete_until_last_step() {
         assert_eq!(report.state, expected, "{:?}", report.errors);
         assert!(remove_others(&site, &host) > 0);
         assert_complete(&host);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn interrupted_export_leaves_site_consistent() {
+        let setup = filled();
+        let folder = TempDir::new().unwrap();
+        let old = folder.path().join("old");
+        let site = folder.path().join("site");
+        exported(&setup, &old);
+        let before = ByRecord(&old).read();
+        change(&setup);
+        let mut stop = 0;
+        let mut seen = [0, 0];
+        loop {
+            // Every third export starts from the old site; the others resume the interrupted one.
+            if stop % 3 == 0 {
+                fs::remove_dir_all(&site).ok();
+                copy(&old, &site);
+            }
+            let mut steps = 0;
+            let result = export(&setup.home, &site, None, &mut |step| {
+                if matches!(step, Step::Write(_) | Step::Remove(_)) {
+                    steps += 1;
+                }
+                if steps > stop {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            });
+            let found = ByRecord(&site).read();
+            let report = verified(&site);
+            if result.is_ok() {
+                if stop % 3 == 0 {
+                    break;
+                }
+                assert!(report.valid, "{:?}", report.errors);
+            } else {
+                assert!(matches!(result, Err(ExportError::Stopped)));
+                assert_eq!(
+                    report.state,
+                    State::Unfinished,
+                    "{stop}: {:?}",
+                    report.errors
+                );
+                assert!(!report.valid);
+                let is_old = found == before;
+                seen[usize::from(is_old)] += 1;
+            }
+            stop += 1;
+        }
+        assert!(seen[0] > 2 && seen[1] > 15, "{seen:?}");
+        assert_complete(&site);
     }
 }

@@ -225,33 +225,8 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
 }
 
 #[test]
-fn a_restore_with_the_account_key() {
-    check_row(Way::RestoreWithKey, Some("restored"), [true, false]);
-}
-
-#[test]
 fn a_restore_without_the_account_key() {
     check_row(Way::RestoreWithoutKey, Some("restored_key"), [false; 2]);
-}
-
-#[test]
-fn a_restore_from_a_mirror() {
-    check_row(Way::RestoreFromMirror, Some("restored"), [true, false]);
-}
-
-#[test]
-fn a_file_copy() {
-    check_row(Way::FileCopy, Some("copied"), [true; 2]);
-}
-
-#[test]
-fn a_disk_image() {
-    check_row(Way::DiskImage, None, [true; 2]);
-}
-
-#[test]
-fn two_running_copies() {
-    check_row(Way::SecondCopy, Some("copied"), [true; 2]);
 }
 
 #[test]
@@ -333,52 +308,6 @@ fn the_app_holds_a_post_for_friends_until_another_device_answers_and_a_command_w
     });
 }
 
-#[test]
-fn a_device_that_is_not_approved_cannot_vouch_for_the_friend_list() {
-    let (phrases, shell) = Phrases::create();
-    let mut ada = without_tox(shell);
-    ada.shell.run(&["vault", "off"]).ok();
-    let bea = owner::node();
-    bea.follow(&ada.account, &ada);
-    befriend(&ada, &bea);
-    let mut approved = crate::messages::second_device(&ada);
-    let warns = |node: &Node| {
-        let done = node.shell.run(&["post", "--audience", "friends", "Typed"]);
-        done.err.contains("could not check")
-    };
-    until("the peer ID of the approved device", || !warns(&ada));
-    let thief = owner::beside(phrases.restore().1, &ada);
-    until("the alert", || owner::is_notified(&ada, "new_device"));
-    ada.shell
-        .run(&["device", "deny", &device(&thief.shell)])
-        .ok();
-    approved.kill();
-    ada.kill();
-    ada.start();
-    ada.dial(&thief);
-    crate::messages::catches_up(&thief, &ada, "Connected");
-    // It refuses instead if the approved device was killed between a record and its tree.
-    let said = ada
-        .shell
-        .run(&["post", "--audience", "friends", "Typed"])
-        .err;
-    assert!(
-        said.contains("could not check") || said.contains("Start that device"),
-        "{said}"
-    );
-}
-
-#[test]
-fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missing() {
-    let mirror = mirror();
-    refuses_while_changes_are_missing(crate::hosting::user_of(&mirror), close_laptop);
-}
-
-#[test]
-fn nothing_is_sent_either_if_only_a_follower_answers() {
-    refuses_while_changes_are_missing(owner::node(), Node::stop);
-}
-
 fn refuses_while_changes_are_missing(mut first: Node, turn_off: fn(&mut Node)) {
     let bea = owner::node();
     bea.follow(&first.account, &first);
@@ -414,76 +343,152 @@ fn refuses_while_changes_are_missing(mut first: Node, turn_off: fn(&mut Node)) {
     assert_eq!(first.shell.json(&words)["warnings"], Value::Null);
 }
 
-#[test]
-fn a_post_that_a_copy_has_held_waits_for_the_removals_of_its_lost_history() {
-    let mut mirror = mirror();
-    let mut lost = crate::hosting::user_of(&mirror);
-    let [mut bea, mut eve] = [(); 2].map(|()| owner::node());
-    for friend in [&bea, &eve] {
-        friend.follow(&lost.account, &lost);
-        befriend(&lost, friend);
-    }
-    let second = crate::messages::second_device(&lost);
-    crate::messages::catches_up(&lost, &second, "Linked");
-    drop(second);
-    close_laptop(&mut lost);
-    let saved = copy(&lost.shell);
-    bea.kill();
-    eve.kill();
-    lost.start();
-    lost.shell.run(&["friend", "remove", &eve.account]).ok();
-    close_laptop(&mut lost);
-    mirror.kill();
+mod slow {
+    use super::*;
 
-    let copy = without_tox(saved);
-    for friend in [&bea, &eve] {
-        copy.shell.run(&["friend", "confirm", &friend.account]).ok();
+    #[test]
+    fn a_restore_with_the_account_key() {
+        check_row(Way::RestoreWithKey, Some("restored"), [true, false]);
     }
-    // This record supersedes the lost one, which is then a fork and no head.
-    copy.post(&["Public"]);
-    let form = [("text", &b"Held"[..]), ("audience", b"friends")];
-    Guest::enter(&copy.app).upload("/write", &form);
-    assert!(!reads(&copy, &copy.account, "Held"));
-    mirror.start();
-    copy.dial(&mirror);
-    until("the post", || reads(&copy, &copy.account, "Held"));
-    copy.shell.run(&["held", "resume"]).ok();
-    for friend in [&mut bea, &mut eve] {
-        friend.start();
-        friend.dial(&copy);
+
+    #[test]
+    fn a_restore_from_a_mirror() {
+        check_row(Way::RestoreFromMirror, Some("restored"), [true, false]);
     }
-    assert!(!owner::reaches_reader(&copy, &eve, "Later"));
-    assert!(!reads(&eve, &copy.account, "Held"));
-    // The merge has made the list stale again.
-    copy.shell.run(&["friend", "confirm", &bea.account]).ok();
-    until("the friend", || reads(&bea, &copy.account, "Held"));
-}
 
-#[test]
-fn a_device_merges_the_older_version_of_a_lost_device_whose_last_tree_is_gone() {
-    let shell = Shell::new();
-    let mut second = Node::of(shell.link_device());
-    let mut first = Node::of(shell);
-    let mut follower = Node::new();
-    let account = first.account.clone();
-    second.dial(&first);
-    second.post(&["From the second device"]);
-    until("the merge", || first.texts(&account).len() == 1);
-    second.stop();
-    first.post(&["Only the follower has this"]);
-    follower.follow(&account, &first);
-    follower.wait_for_feed(&first);
-    follower.stop();
-    first.post(&["Only its record is left"]);
-    first.kill();
-    let lost = Home::open_reader(&first.shell.home()).unwrap();
-    let heads = lost.store().read().unwrap().heads(account.parse().unwrap());
-    let heads = Vec::from_iter(heads.unwrap().iter().cloned());
-    take(&Home::open(&second.shell.home()).unwrap(), &heads).unwrap();
+    #[test]
+    fn a_file_copy() {
+        check_row(Way::FileCopy, Some("copied"), [true; 2]);
+    }
 
-    second.start();
-    follower.start();
-    follower.dial(&second);
-    let has_older = || (second.texts(&account)).contains(&"Only the follower has this".to_owned());
-    until("the older version", has_older);
+    #[test]
+    fn a_disk_image() {
+        check_row(Way::DiskImage, None, [true; 2]);
+    }
+
+    #[test]
+    fn two_running_copies() {
+        check_row(Way::SecondCopy, Some("copied"), [true; 2]);
+    }
+
+    #[test]
+    fn a_device_that_is_not_approved_cannot_vouch_for_the_friend_list() {
+        let (phrases, shell) = Phrases::create();
+        let mut ada = without_tox(shell);
+        ada.shell.run(&["vault", "off"]).ok();
+        let bea = owner::node();
+        bea.follow(&ada.account, &ada);
+        befriend(&ada, &bea);
+        let mut approved = crate::messages::second_device(&ada);
+        let warns = |node: &Node| {
+            let done = node.shell.run(&["post", "--audience", "friends", "Typed"]);
+            done.err.contains("could not check")
+        };
+        until("the peer ID of the approved device", || !warns(&ada));
+        let thief = owner::beside(phrases.restore().1, &ada);
+        until("the alert", || owner::is_notified(&ada, "new_device"));
+        ada.shell
+            .run(&["device", "deny", &device(&thief.shell)])
+            .ok();
+        approved.kill();
+        ada.kill();
+        ada.start();
+        ada.dial(&thief);
+        crate::messages::catches_up(&thief, &ada, "Connected");
+        // It refuses instead if the approved device was killed between a record and its tree.
+        let said = ada
+            .shell
+            .run(&["post", "--audience", "friends", "Typed"])
+            .err;
+        assert!(
+            said.contains("could not check") || said.contains("Start that device"),
+            "{said}"
+        );
+    }
+
+    #[test]
+    fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missing() {
+        let mirror = mirror();
+        refuses_while_changes_are_missing(crate::hosting::user_of(&mirror), close_laptop);
+    }
+
+    #[test]
+    fn nothing_is_sent_either_if_only_a_follower_answers() {
+        refuses_while_changes_are_missing(owner::node(), Node::stop);
+    }
+
+    #[test]
+    fn a_post_that_a_copy_has_held_waits_for_the_removals_of_its_lost_history() {
+        let mut mirror = mirror();
+        let mut lost = crate::hosting::user_of(&mirror);
+        let [mut bea, mut eve] = [(); 2].map(|()| owner::node());
+        for friend in [&bea, &eve] {
+            friend.follow(&lost.account, &lost);
+            befriend(&lost, friend);
+        }
+        let second = crate::messages::second_device(&lost);
+        crate::messages::catches_up(&lost, &second, "Linked");
+        drop(second);
+        close_laptop(&mut lost);
+        let saved = copy(&lost.shell);
+        bea.kill();
+        eve.kill();
+        lost.start();
+        lost.shell.run(&["friend", "remove", &eve.account]).ok();
+        close_laptop(&mut lost);
+        mirror.kill();
+
+        let copy = without_tox(saved);
+        for friend in [&bea, &eve] {
+            copy.shell.run(&["friend", "confirm", &friend.account]).ok();
+        }
+        // This record supersedes the lost one, which is then a fork and no head.
+        copy.post(&["Public"]);
+        let form = [("text", &b"Held"[..]), ("audience", b"friends")];
+        Guest::enter(&copy.app).upload("/write", &form);
+        assert!(!reads(&copy, &copy.account, "Held"));
+        mirror.start();
+        copy.dial(&mirror);
+        until("the post", || reads(&copy, &copy.account, "Held"));
+        copy.shell.run(&["held", "resume"]).ok();
+        for friend in [&mut bea, &mut eve] {
+            friend.start();
+            friend.dial(&copy);
+        }
+        assert!(!owner::reaches_reader(&copy, &eve, "Later"));
+        assert!(!reads(&eve, &copy.account, "Held"));
+        // The merge has made the list stale again.
+        copy.shell.run(&["friend", "confirm", &bea.account]).ok();
+        until("the friend", || reads(&bea, &copy.account, "Held"));
+    }
+
+    #[test]
+    fn a_device_merges_the_older_version_of_a_lost_device_whose_last_tree_is_gone() {
+        let shell = Shell::new();
+        let mut second = Node::of(shell.link_device());
+        let mut first = Node::of(shell);
+        let mut follower = Node::new();
+        let account = first.account.clone();
+        second.dial(&first);
+        second.post(&["From the second device"]);
+        until("the merge", || first.texts(&account).len() == 1);
+        second.stop();
+        first.post(&["Only the follower has this"]);
+        follower.follow(&account, &first);
+        follower.wait_for_feed(&first);
+        follower.stop();
+        first.post(&["Only its record is left"]);
+        first.kill();
+        let lost = Home::open_reader(&first.shell.home()).unwrap();
+        let heads = lost.store().read().unwrap().heads(account.parse().unwrap());
+        let heads = Vec::from_iter(heads.unwrap().iter().cloned());
+        take(&Home::open(&second.shell.home()).unwrap(), &heads).unwrap();
+
+        second.start();
+        follower.start();
+        follower.dial(&second);
+        let has_older =
+            || (second.texts(&account)).contains(&"Only the follower has this".to_owned());
+        until("the older version", has_older);
+    }
 }

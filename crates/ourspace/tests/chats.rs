@@ -138,40 +138,6 @@ fn strangers_chat_in_a_group_and_a_removed_member_reads_no_more() {
     assert_eq!(containing(cy.shell.folder(), b"zqwithoutcy"), [""; 0]);
 }
 
-#[test]
-fn a_new_device_and_a_restored_backup_have_the_group() {
-    let [ada, mut bea] = [(); 2].map(|()| owner::node());
-    follow_each_other(&ada, &bea);
-    let id = &create(&[&ada, &bea]);
-    send(&bea, id, "one");
-    show(&[&ada], id, &["one"]);
-    let laptop = second_device(&ada);
-    show(&[&laptop], id, &["one"]);
-    send(&laptop, id, "two");
-    show(&[&ada, &bea], id, &["one", "two"]);
-
-    let unread = || laptop.shell.json(&["message", "settings", id]);
-    assert_eq!(unread()["unread"], 1);
-    ada.shell.run(&["message", "list", id, "--mark-read"]).ok();
-    ada.shell.run(&["message", "settings", id, "--mute"]).ok();
-    until("the read state", || {
-        unread()["unread"] == 0 && unread()["muted"] == true
-    });
-
-    bea.stop();
-    send(&ada, id, "gap");
-    let restored = owner::beside(restore(&bea), &ada);
-    show(&[&restored], id, &["one", "two", "gap"]);
-    send(&restored, "Family", "three");
-    show(&[&ada], id, &["one", "two", "gap", "three"]);
-    send(&ada, id, "four");
-    show(
-        &[&restored, &laptop],
-        id,
-        &["one", "two", "gap", "three", "four"],
-    );
-}
-
 /// Backs up a node, and restores that into a new data directory.
 pub(crate) fn restore(node: &Node) -> Shell {
     node.shell.run(&["backup", "backup"]).ok();
@@ -286,4 +252,42 @@ fn the_outbox_gains_each_new_message_and_loses_a_deleted_one() {
         ])
         .ok();
     assert!(outbox_after("three").is_disjoint(&(&second - &first)));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_new_device_and_a_restored_backup_have_the_group() {
+        let [ada, mut bea] = [(); 2].map(|()| owner::node());
+        follow_each_other(&ada, &bea);
+        let id = &create(&[&ada, &bea]);
+        send(&bea, id, "one");
+        show(&[&ada], id, &["one"]);
+        let laptop = second_device(&ada);
+        show(&[&laptop], id, &["one"]);
+        send(&laptop, id, "two");
+        show(&[&ada, &bea], id, &["one", "two"]);
+
+        let unread = || laptop.shell.json(&["message", "settings", id]);
+        assert_eq!(unread()["unread"], 1);
+        ada.shell.run(&["message", "list", id, "--mark-read"]).ok();
+        ada.shell.run(&["message", "settings", id, "--mute"]).ok();
+        until("the read state", || {
+            unread()["unread"] == 0 && unread()["muted"] == true
+        });
+
+        bea.stop();
+        send(&ada, id, "gap");
+        let restored = owner::beside(restore(&bea), &ada);
+        show(&[&restored], id, &["one", "two", "gap"]);
+        send(&restored, "Family", "three");
+        show(&[&ada], id, &["one", "two", "gap", "three"]);
+        send(&ada, id, "four");
+        show(
+            &[&restored, &laptop],
+            id,
+            &["one", "two", "gap", "three", "four"],
+        );
+    }
 }

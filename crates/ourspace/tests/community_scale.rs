@@ -144,7 +144,11 @@ fn a_ban_in_a_private_community_gives_2_000_members_a_new_key() {
     grow(community_private::found, 2_000, 2_000);
 }
 
-#[test]
-fn a_newcomer_reads_100_000_posts_of_2_000_members() {
-    grow(found, 2_000, 100_000);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_newcomer_reads_100_000_posts_of_2_000_members() {
+        grow(found, 2_000, 100_000);
+    }
 }

@@ -171,16 +171,6 @@ fn check_home(release: &str, shell: Shell, encryption: &str) {
 }
 
 #[test]
-fn a_released_backup_is_restored_whole() {
-    for release in RELEASES {
-        let shell = with_released_password();
-        let expected = unpack(&shell, release, "backup");
-        shell.run(&["restore", "backup"]).ok();
-        check_restored(release, shell, expected);
-    }
-}
-
-#[test]
 fn a_released_backup_for_the_phrase_is_restored_whole() {
     let shell = Shell::empty();
     let expected = unpack(&shell, "0.5.0", "phrase-backup");
@@ -342,5 +332,19 @@ fn a_backup_of_a_newer_release_is_refused_and_leaves_nothing() {
         );
         assert_eq!(shell.names(), ["backup"], "{error}");
         assert!(fs::read(&path).unwrap() == file, "{error}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_released_backup_is_restored_whole() {
+        for release in RELEASES {
+            let shell = with_released_password();
+            let expected = unpack(&shell, release, "backup");
+            shell.run(&["restore", "backup"]).ok();
+            check_restored(release, shell, expected);
+        }
     }
 }

@@ -268,27 +268,6 @@ fn a_public_follow_beyond_the_limit_is_refused() {
 }
 
 #[test]
-fn a_returning_author_is_found_through_a_common_peer_among_many_absent_ones() {
-    let [mut author, mut follower] = [(); 2].map(|()| Node::in_process(Shell::new()));
-    author.stop();
-    // Accounts are joined in order, and the first few get quick retries.
-    grow(&follower, 0..200);
-    follower.shell.run(&["follow", &author.account]).ok();
-    follower.stop();
-    follower.start();
-    let peer = Node::in_process(Shell::new());
-    follower.dial(&peer);
-    // By then its first search for each has failed, and the next is an hour away.
-    std::thread::sleep(Duration::from_secs(30));
-    author.post(&["Back again"]);
-    author.start();
-    author.dial(&peer);
-    until("the post", || {
-        follower.texts(&author.account) == ["Back again"]
-    });
-}
-
-#[test]
 fn the_onion_addresses_of_a_follow_are_read_without_those_of_the_others() {
     let shell = Shell::new();
     let home = ourspace_node::Home::open(&shell.home()).unwrap();
@@ -304,4 +283,29 @@ fn the_onion_addresses_of_a_follow_are_read_without_those_of_the_others() {
         home.store().take_steps().unwrap().values().sum::<u64>()
     });
     assert!(usual > 0 && large < 2 * usual, "{usual} {large}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_returning_author_is_found_through_a_common_peer_among_many_absent_ones() {
+        let [mut author, mut follower] = [(); 2].map(|()| Node::in_process(Shell::new()));
+        author.stop();
+        // Accounts are joined in order, and the first few get quick retries.
+        grow(&follower, 0..200);
+        follower.shell.run(&["follow", &author.account]).ok();
+        follower.stop();
+        follower.start();
+        let peer = Node::in_process(Shell::new());
+        follower.dial(&peer);
+        // By then its first search for each has failed, and the next is an hour away.
+        std::thread::sleep(Duration::from_secs(30));
+        author.post(&["Back again"]);
+        author.start();
+        author.dial(&peer);
+        until("the post", || {
+            follower.texts(&author.account) == ["Back again"]
+        });
+    }
 }

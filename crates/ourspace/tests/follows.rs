@@ -189,46 +189,50 @@ fn follower_fetches_from_locations_in_record() {
 }
 
 #[test]
-fn new_follower_gets_older_version_when_newest_is_unavailable() {
-    let mut author = Node::new();
-    let mut mirror = Node::new();
-    let bystander = Node::new();
-    let whom = author.account.clone();
-    author.post(&["kept"]);
-    mirror.follow(&whom, &author);
-    mirror.dial(&bystander);
-    author.dial(&bystander);
-    mirror.shell.run(&["mirror", "--wait"]).ok();
-    mirror.stop();
-    author.post(&["only its record is left"]);
-    author.shell.run(&["publish"]).ok();
-    author.kill();
-    let learn_newest_record = |node: &Node| {
-        node.follow(&whom, &bystander);
-        let home = ourspace_node::Home::open_reader(&node.shell.home()).unwrap();
-        until("the record", || {
-            !ourspace_node::sync::mirror::wanted(&home, whom.parse().unwrap())
-                .unwrap()
-                .is_empty()
-        });
-    };
-    // Before the mirror is back, so that the newcomer never takes the older record for the newest.
-    let mut newcomer = Node::new();
-    learn_newest_record(&newcomer);
-    newcomer.stop();
-    mirror.start();
-    learn_newest_record(&mirror);
-    newcomer.start();
-    newcomer.follow(&whom, &mirror);
-    until("the older posts", || newcomer.texts(&whom) == ["kept"]);
-    author.start();
-    author.dial(&newcomer);
-    until("all of them", || newcomer.texts(&whom).len() == 2);
-}
-
-#[test]
 fn local_mode_is_named_as_the_reason_for_not_connecting() {
     let check = ["name", "check", "bea.eth", "--rpc", "https://rpc.invalid"];
     let done = Shell::new().run(&check);
     assert!(done.refused(1).contains("--local mode"), "{}", done.err);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn new_follower_gets_older_version_when_newest_is_unavailable() {
+        let mut author = Node::new();
+        let mut mirror = Node::new();
+        let bystander = Node::new();
+        let whom = author.account.clone();
+        author.post(&["kept"]);
+        mirror.follow(&whom, &author);
+        mirror.dial(&bystander);
+        author.dial(&bystander);
+        mirror.shell.run(&["mirror", "--wait"]).ok();
+        mirror.stop();
+        author.post(&["only its record is left"]);
+        author.shell.run(&["publish"]).ok();
+        author.kill();
+        let learn_newest_record = |node: &Node| {
+            node.follow(&whom, &bystander);
+            let home = ourspace_node::Home::open_reader(&node.shell.home()).unwrap();
+            until("the record", || {
+                !ourspace_node::sync::mirror::wanted(&home, whom.parse().unwrap())
+                    .unwrap()
+                    .is_empty()
+            });
+        };
+        // Before the mirror is back, so that the newcomer never takes the older record for the newest.
+        let mut newcomer = Node::new();
+        learn_newest_record(&newcomer);
+        newcomer.stop();
+        mirror.start();
+        learn_newest_record(&mirror);
+        newcomer.start();
+        newcomer.follow(&whom, &mirror);
+        until("the older posts", || newcomer.texts(&whom) == ["kept"]);
+        author.start();
+        author.dial(&newcomer);
+        until("all of them", || newcomer.texts(&whom).len() == 2);
+    }
 }

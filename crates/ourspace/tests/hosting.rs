@@ -131,53 +131,6 @@ fn two_people_who_are_never_online_together_become_friends() {
 }
 
 #[test]
-fn a_friend_without_a_mirror_leaves_a_file_at_the_users_mirror() {
-    let mirror = mirror();
-    let mut ann = user_of(&mirror);
-    let mut bob = node();
-    let secret = node();
-    ann.post(&["by invitation"]);
-    ann.shell.run(&["follow", "--quiet", &secret.account]).ok();
-    ann.shell.run(&["friend", "add", &bob.account]).ok();
-    reaches(&ann, "undelivered");
-    ann.kill();
-    bob.shell
-        .run(&[
-            "follow",
-            ann.shell.json(&["invite"])["link"].as_str().unwrap(),
-        ])
-        .ok();
-    until("the post", || reads(&bob, &ann.account, "by invitation"));
-    tox::send_file(&bob, &ann.account, "note.bin", b"left for later");
-    until("the file at the mirror", || {
-        mirror.followed(&bob.account)["media_bytes"] != 0
-    });
-    bob.shell.run(&["friend", "add", &ann.account]).ok();
-    mirror.wait_for_feed(&bob);
-    bob.stop();
-    ann.start();
-    assert_eq!(
-        tox::received(&ann, &bob.account, "note.bin"),
-        b"left for later"
-    );
-    assert_eq!(
-        status(&mirror)["mirror"]["feeds"],
-        2,
-        "the quiet follow stays secret"
-    );
-
-    let id = status(&ann)["hosts"][0]["id"].as_str().unwrap().to_owned();
-    ann.shell.run(&["host", "contacts", &id, "off"]).ok();
-    until("only the user's feed", || {
-        status(&mirror)["mirror"]["feeds"] == 1
-    });
-    assert_eq!(ann.shell.json(&["host", "remove", &id])["hosts"], json!([]));
-    until("an empty mirror", || {
-        status(&mirror)["mirror"]["feeds"] == 0
-    });
-}
-
-#[test]
 fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
     let mut mirror = mirror();
     let ann = node();
@@ -234,37 +187,6 @@ fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
             .contains("no longer hosts")
     );
     assert_eq!(ann.texts(&ann.account).len(), 3);
-}
-
-#[test]
-fn a_revoked_device_is_refused_and_its_requests_are_void() {
-    let mirror = mirror();
-    let mut ann = node();
-    let other = node();
-    let stolen = second_device(&ann);
-    let code = code(&mirror.shell);
-    stolen.shell.run(&["message", "add", &other.account]).ok();
-    for device in [&ann, &stolen] {
-        device.shell.run(&["host", "add", &code]).ok();
-    }
-    until("its contact", || status(&mirror)["mirror"]["feeds"] == 2);
-    close_laptop(&mut ann);
-    ann.shell
-        .run(&["device", "revoke", &device(&stolen.shell)])
-        .ok();
-    assert_eq!(status(&ann)["hosts"][0]["state"], "syncing");
-    ann.start();
-    reaches(&ann, "synced");
-    assert_eq!(status(&mirror)["mirror"]["feeds"], 1);
-    let fresh = self::code(&mirror.shell);
-    assert!(
-        stolen
-            .shell
-            .run(&["host", "add", &fresh])
-            .refused(1)
-            .contains("revoked")
-    );
-    other.shell.run(&["host", "add", &fresh]).ok();
 }
 
 #[test]
@@ -327,54 +249,6 @@ fn the_api_pairs_and_a_restored_backup_keeps_the_mirror() {
 }
 
 #[test]
-fn it_is_not_safe_while_a_message_needs_this_computer() {
-    let mirror = mirror();
-    let ann = user_of(&mirror);
-    let mut bob = user_of(&mirror);
-    bob.post(&["--audience", "friends", "this publishes the device key"]);
-    close_laptop(&mut bob);
-    tox::send(&ann, &bob.account, "hello, stranger");
-    until("the outbox", || {
-        tox::last(&ann, &bob.account)["status"] == "sent"
-    });
-    reaches(&ann, "undelivered");
-    bob.start();
-    bob.shell.run(&["message", "add", &ann.account]).ok();
-    reaches(&ann, "synced");
-    close_laptop(&mut bob);
-    tox::send_file(&ann, &bob.account, "large.bin", &vec![1; 17 << 20]);
-    until("the outbox", || {
-        tox::last(&ann, &bob.account)["status"] == "sent"
-    });
-    reaches(&ann, "undelivered");
-    bob.start();
-    until("the receipt", || {
-        tox::last(&ann, &bob.account)["status"] == "delivered"
-    });
-    reaches(&ann, "undelivered");
-}
-
-#[test]
-fn the_file_of_a_message_is_kept_although_posts_fill_the_quota() {
-    let mirror = mirror();
-    let ann = user_of(&mirror);
-    let mut bob = node();
-    mirror
-        .shell
-        .run(&["host", "quota", &ann.account, "600kB"])
-        .ok();
-    post_sound(&ann, 1);
-    crate::observed::befriend(&ann, &bob);
-    bob.kill();
-    reaches(&ann, "synced");
-    tox::send_file(&ann, &bob.account, "note.bin", &vec![1; 400_000]);
-    until("the file", || {
-        status(&ann)["hosts"][0]["used"].as_u64() > Some(800_000)
-    });
-    reaches(&ann, "synced");
-}
-
-#[test]
 fn a_wrong_clock_and_a_full_mirror_are_named() {
     let mut shell = Shell::empty();
     set_clock(&mut shell, "-3d");
@@ -389,4 +263,134 @@ fn a_wrong_clock_and_a_full_mirror_are_named() {
     mirror.dial(&ann);
     reaches(&ann, "full");
     assert!(mirror.shell.run(&["doctor"]).out.contains("--total"));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_friend_without_a_mirror_leaves_a_file_at_the_users_mirror() {
+        let mirror = mirror();
+        let mut ann = user_of(&mirror);
+        let mut bob = node();
+        let secret = node();
+        ann.post(&["by invitation"]);
+        ann.shell.run(&["follow", "--quiet", &secret.account]).ok();
+        ann.shell.run(&["friend", "add", &bob.account]).ok();
+        reaches(&ann, "undelivered");
+        ann.kill();
+        bob.shell
+            .run(&[
+                "follow",
+                ann.shell.json(&["invite"])["link"].as_str().unwrap(),
+            ])
+            .ok();
+        until("the post", || reads(&bob, &ann.account, "by invitation"));
+        tox::send_file(&bob, &ann.account, "note.bin", b"left for later");
+        until("the file at the mirror", || {
+            mirror.followed(&bob.account)["media_bytes"] != 0
+        });
+        bob.shell.run(&["friend", "add", &ann.account]).ok();
+        mirror.wait_for_feed(&bob);
+        bob.stop();
+        ann.start();
+        assert_eq!(
+            tox::received(&ann, &bob.account, "note.bin"),
+            b"left for later"
+        );
+        assert_eq!(
+            status(&mirror)["mirror"]["feeds"],
+            2,
+            "the quiet follow stays secret"
+        );
+
+        let id = status(&ann)["hosts"][0]["id"].as_str().unwrap().to_owned();
+        ann.shell.run(&["host", "contacts", &id, "off"]).ok();
+        until("only the user's feed", || {
+            status(&mirror)["mirror"]["feeds"] == 1
+        });
+        assert_eq!(ann.shell.json(&["host", "remove", &id])["hosts"], json!([]));
+        until("an empty mirror", || {
+            status(&mirror)["mirror"]["feeds"] == 0
+        });
+    }
+
+    #[test]
+    fn a_revoked_device_is_refused_and_its_requests_are_void() {
+        let mirror = mirror();
+        let mut ann = node();
+        let other = node();
+        let stolen = second_device(&ann);
+        let code = code(&mirror.shell);
+        stolen.shell.run(&["message", "add", &other.account]).ok();
+        for device in [&ann, &stolen] {
+            device.shell.run(&["host", "add", &code]).ok();
+        }
+        until("its contact", || status(&mirror)["mirror"]["feeds"] == 2);
+        close_laptop(&mut ann);
+        ann.shell
+            .run(&["device", "revoke", &device(&stolen.shell)])
+            .ok();
+        assert_eq!(status(&ann)["hosts"][0]["state"], "syncing");
+        ann.start();
+        reaches(&ann, "synced");
+        assert_eq!(status(&mirror)["mirror"]["feeds"], 1);
+        let fresh = self::code(&mirror.shell);
+        assert!(
+            stolen
+                .shell
+                .run(&["host", "add", &fresh])
+                .refused(1)
+                .contains("revoked")
+        );
+        other.shell.run(&["host", "add", &fresh]).ok();
+    }
+
+    #[test]
+    fn it_is_not_safe_while_a_message_needs_this_computer() {
+        let mirror = mirror();
+        let ann = user_of(&mirror);
+        let mut bob = user_of(&mirror);
+        bob.post(&["--audience", "friends", "this publishes the device key"]);
+        close_laptop(&mut bob);
+        tox::send(&ann, &bob.account, "hello, stranger");
+        until("the outbox", || {
+            tox::last(&ann, &bob.account)["status"] == "sent"
+        });
+        reaches(&ann, "undelivered");
+        bob.start();
+        bob.shell.run(&["message", "add", &ann.account]).ok();
+        reaches(&ann, "synced");
+        close_laptop(&mut bob);
+        tox::send_file(&ann, &bob.account, "large.bin", &vec![1; 17 << 20]);
+        until("the outbox", || {
+            tox::last(&ann, &bob.account)["status"] == "sent"
+        });
+        reaches(&ann, "undelivered");
+        bob.start();
+        until("the receipt", || {
+            tox::last(&ann, &bob.account)["status"] == "delivered"
+        });
+        reaches(&ann, "undelivered");
+    }
+
+    #[test]
+    fn the_file_of_a_message_is_kept_although_posts_fill_the_quota() {
+        let mirror = mirror();
+        let ann = user_of(&mirror);
+        let mut bob = node();
+        mirror
+            .shell
+            .run(&["host", "quota", &ann.account, "600kB"])
+            .ok();
+        post_sound(&ann, 1);
+        crate::observed::befriend(&ann, &bob);
+        bob.kill();
+        reaches(&ann, "synced");
+        tox::send_file(&ann, &bob.account, "note.bin", &vec![1; 400_000]);
+        until("the file", || {
+            status(&ann)["hosts"][0]["used"].as_u64() > Some(800_000)
+        });
+        reaches(&ann, "synced");
+    }
 }

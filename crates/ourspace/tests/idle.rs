@@ -48,46 +48,6 @@ fn an_idle_node_sleeps_and_wakes_for_a_write_that_nobody_reports() {
 }
 
 #[test]
-fn a_revoked_device_retries_its_messages_with_backoff() {
-    let ada = without_tox(Shell::new());
-    let bea = Node::in_process(Shell::new());
-    befriend(&ada, &bea);
-    let mut revoked = second_device(&ada);
-    revoked.dial(&bea);
-    catches_up(&revoked, &bea, "Hello");
-    ada.shell
-        .run(&["device", "revoke", &device(&revoked.shell)])
-        .ok();
-    catches_up(&revoked, &ada, "Revoked");
-    revoked.kill();
-    assert!(
-        revoked
-            .shell
-            .run(&["whoami"])
-            .ok()
-            .contains("no: this device was revoked")
-    );
-    drop(ada);
-    revoked
-        .shell
-        .run(&["message", "send", &bea.account, "Hi"])
-        .ok();
-    revoked.shell.env.push(("OURSPACE_LOG", "debug".to_owned()));
-    drop(bea);
-    revoked.start();
-    let attempts = || {
-        let log = fs::read_to_string(revoked.shell.folder().join("node.log"));
-        log.unwrap().matches("could not sync messages").count()
-    };
-    until("the first attempt", || attempts() > 0);
-    within(Duration::from_secs(90), "four seconds without one", || {
-        let before = attempts();
-        thread::sleep(Duration::from_secs(4));
-        attempts() == before
-    });
-}
-
-#[test]
 fn commands_report_a_suspended_node_at_once() {
     let ada = without_tox(Shell::new());
     let sent = Command::new("kill").args(["-STOP", &ada.pid()]).status();
@@ -112,4 +72,48 @@ fn commands_report_a_suspended_node_at_once() {
         report.contains("not responding") && report.contains("is readable"),
         "{report}"
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_revoked_device_retries_its_messages_with_backoff() {
+        let ada = without_tox(Shell::new());
+        let bea = Node::in_process(Shell::new());
+        befriend(&ada, &bea);
+        let mut revoked = second_device(&ada);
+        revoked.dial(&bea);
+        catches_up(&revoked, &bea, "Hello");
+        ada.shell
+            .run(&["device", "revoke", &device(&revoked.shell)])
+            .ok();
+        catches_up(&revoked, &ada, "Revoked");
+        revoked.kill();
+        assert!(
+            revoked
+                .shell
+                .run(&["whoami"])
+                .ok()
+                .contains("no: this device was revoked")
+        );
+        drop(ada);
+        revoked
+            .shell
+            .run(&["message", "send", &bea.account, "Hi"])
+            .ok();
+        revoked.shell.env.push(("OURSPACE_LOG", "debug".to_owned()));
+        drop(bea);
+        revoked.start();
+        let attempts = || {
+            let log = fs::read_to_string(revoked.shell.folder().join("node.log"));
+            log.unwrap().matches("could not sync messages").count()
+        };
+        until("the first attempt", || attempts() > 0);
+        within(Duration::from_secs(90), "four seconds without one", || {
+            let before = attempts();
+            thread::sleep(Duration::from_secs(4));
+            attempts() == before
+        });
+    }
 }

@@ -218,97 +218,6 @@ fn any_admin_revokes_any_link_and_its_members_stay() {
 }
 
 #[test]
-fn an_applicant_is_told_to_wait_and_sees_nobody_until_approved() {
-    let mirror = mirror();
-    let mut ada = member_of(&mirror, "Ada");
-    let id = &choir(&ada);
-    let new = create(&ada, &["--group", id, "--approve"]);
-    close_laptop(&mut ada);
-    let [mut bea, cy] = ["Bea", "Cy"].map(person);
-    for node in [&bea, &cy] {
-        assert_eq!(open(node, "accept", &new["url"])["awaits_approval"], true);
-        let group = group(node);
-        assert_eq!(
-            (&group["awaits_approval"], &group["members"]),
-            (&json!(true), &json!([]))
-        );
-    }
-    assert_eq!(guests(&mirror), 0);
-    bea.stop();
-
-    ada.start();
-    until("the requests", || {
-        list(&links(&ada)[0]["requests"]).len() == 2
-    });
-    assert_eq!(links(&ada)[0]["requests"][0]["display_name"], "Bea");
-    ada.shell.run(&["invite", "approve", &bea.account]).ok();
-    ada.shell.run(&["invite", "decline", "--all"]).ok();
-    refuses(
-        &ada.shell,
-        &["invite", "approve", &cy.account],
-        "no such request",
-    );
-    close_laptop(&mut ada);
-    until("the refusal", || group(&cy)["refusal"] == "declined");
-    assert_eq!(open(&cy, "show", &new["url"])["refusal"], "declined");
-    refuses(
-        &cy.shell,
-        &["invite", "accept", text(&new["url"])],
-        "declined",
-    );
-
-    bea.start();
-    until("the approval", || {
-        open(&bea, "show", &new["url"])["state"] == "accepted"
-    });
-    send(&bea, id, "thank you");
-    close_laptop(&mut bea);
-    assert_eq!(guests(&mirror), 1);
-    ada.start();
-    until("the message", || texts(&ada, id).contains("thank you"));
-    assert_eq!(links(&ada)[0]["used"], 1);
-}
-
-#[test]
-fn a_friends_link_is_reused_includes_earlier_posts_and_is_revoked_from_another_device() {
-    let mirror = mirror();
-    mirror.shell.run(&["host", "allowance", "1"]).ok();
-    let ada = member_of(&mirror, "Ada");
-    ada.post(&["--audience", "friends", "earlier"]);
-    let made = ada
-        .shell
-        .run(&["invite", "create", "--uses", "3", "--history", "--json"]);
-    assert!(made.err.contains("only one more"));
-    let new = made.json();
-    let [bea, cy, dan] = ["Bea", "Cy", "Dan"].map(person);
-    for node in [&bea, &cy] {
-        open(node, "accept", &new["url"]);
-        until("the earlier post", || {
-            node.texts(&ada.account) == ["earlier"]
-        });
-    }
-    // The allowance bounds guests, but not friends who can do without a mirror.
-    assert_eq!((guests(&mirror), &status(&cy)["hosts"]), (1, &json!([])));
-
-    let desktop = second_device(&ada);
-    until("the link on another device", || {
-        links(&desktop)
-            .first()
-            .is_some_and(|link| link["used"] == 2)
-    });
-    desktop
-        .shell
-        .run(&["invite", "revoke", text(&new["id"])])
-        .ok();
-    refuses(
-        &dan.shell,
-        &["invite", "accept", text(&new["url"])],
-        "revoked",
-    );
-    until("the revocation", || links(&ada).is_empty());
-}
-
-#[test]
 fn bad_links_and_options_are_named_and_cost_no_use() {
     let mirror = mirror();
     let ada = member_of(&mirror, "Ada");
@@ -355,28 +264,123 @@ fn bad_links_and_options_are_named_and_cost_no_use() {
     assert_eq!(open(&bea, "accept", &wrapped)["state"], "accepted");
 }
 
-#[test]
-fn a_full_group_refuses_without_spending_a_use() {
-    let mirror = mirror();
-    let ada = member_of(&mirror, "Ada");
-    let id = &choir(&ada);
-    let invited = Vec::from_iter((1..50).map(|number| format!("0x{number:040}")));
-    let mut add = vec!["add", id];
-    add.extend(invited.iter().map(String::as_str));
-    chat(&ada, &add);
-    let new = create(&ada, &["--group", id, "--uses", "1"]);
-    let bea = person("Bea");
-    refuses(
-        &bea.shell,
-        &["invite", "accept", text(&new["url"])],
-        "the group is full",
-    );
-    assert_eq!((group(&bea), guests(&mirror)), (Value::Null, 0));
-    chat(&ada, &["remove", id, &invited[0]]);
-    until("the free seat", || {
-        let shown = bea.shell.run(&["invite", "show", text(&new["url"])]);
-        !shown.err.contains("full")
-    });
-    assert_eq!(open(&bea, "accept", &new["url"])["state"], "accepted");
-    assert_eq!(list(&group(&bea)["members"]).len(), 50);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn an_applicant_is_told_to_wait_and_sees_nobody_until_approved() {
+        let mirror = mirror();
+        let mut ada = member_of(&mirror, "Ada");
+        let id = &choir(&ada);
+        let new = create(&ada, &["--group", id, "--approve"]);
+        close_laptop(&mut ada);
+        let [mut bea, cy] = ["Bea", "Cy"].map(person);
+        for node in [&bea, &cy] {
+            assert_eq!(open(node, "accept", &new["url"])["awaits_approval"], true);
+            let group = group(node);
+            assert_eq!(
+                (&group["awaits_approval"], &group["members"]),
+                (&json!(true), &json!([]))
+            );
+        }
+        assert_eq!(guests(&mirror), 0);
+        bea.stop();
+
+        ada.start();
+        until("the requests", || {
+            list(&links(&ada)[0]["requests"]).len() == 2
+        });
+        assert_eq!(links(&ada)[0]["requests"][0]["display_name"], "Bea");
+        ada.shell.run(&["invite", "approve", &bea.account]).ok();
+        ada.shell.run(&["invite", "decline", "--all"]).ok();
+        refuses(
+            &ada.shell,
+            &["invite", "approve", &cy.account],
+            "no such request",
+        );
+        close_laptop(&mut ada);
+        until("the refusal", || group(&cy)["refusal"] == "declined");
+        assert_eq!(open(&cy, "show", &new["url"])["refusal"], "declined");
+        refuses(
+            &cy.shell,
+            &["invite", "accept", text(&new["url"])],
+            "declined",
+        );
+
+        bea.start();
+        until("the approval", || {
+            open(&bea, "show", &new["url"])["state"] == "accepted"
+        });
+        send(&bea, id, "thank you");
+        close_laptop(&mut bea);
+        assert_eq!(guests(&mirror), 1);
+        ada.start();
+        until("the message", || texts(&ada, id).contains("thank you"));
+        assert_eq!(links(&ada)[0]["used"], 1);
+    }
+
+    #[test]
+    fn a_friends_link_is_reused_includes_earlier_posts_and_is_revoked_from_another_device() {
+        let mirror = mirror();
+        mirror.shell.run(&["host", "allowance", "1"]).ok();
+        let ada = member_of(&mirror, "Ada");
+        ada.post(&["--audience", "friends", "earlier"]);
+        let made = ada
+            .shell
+            .run(&["invite", "create", "--uses", "3", "--history", "--json"]);
+        assert!(made.err.contains("only one more"));
+        let new = made.json();
+        let [bea, cy, dan] = ["Bea", "Cy", "Dan"].map(person);
+        for node in [&bea, &cy] {
+            open(node, "accept", &new["url"]);
+            until("the earlier post", || {
+                node.texts(&ada.account) == ["earlier"]
+            });
+        }
+        // The allowance bounds guests, but not friends who can do without a mirror.
+        assert_eq!((guests(&mirror), &status(&cy)["hosts"]), (1, &json!([])));
+
+        let desktop = second_device(&ada);
+        until("the link on another device", || {
+            links(&desktop)
+                .first()
+                .is_some_and(|link| link["used"] == 2)
+        });
+        desktop
+            .shell
+            .run(&["invite", "revoke", text(&new["id"])])
+            .ok();
+        refuses(
+            &dan.shell,
+            &["invite", "accept", text(&new["url"])],
+            "revoked",
+        );
+        until("the revocation", || links(&ada).is_empty());
+    }
+
+    #[test]
+    fn a_full_group_refuses_without_spending_a_use() {
+        let mirror = mirror();
+        let ada = member_of(&mirror, "Ada");
+        let id = &choir(&ada);
+        let invited = Vec::from_iter((1..50).map(|number| format!("0x{number:040}")));
+        let mut add = vec!["add", id];
+        add.extend(invited.iter().map(String::as_str));
+        chat(&ada, &add);
+        let new = create(&ada, &["--group", id, "--uses", "1"]);
+        let bea = person("Bea");
+        refuses(
+            &bea.shell,
+            &["invite", "accept", text(&new["url"])],
+            "the group is full",
+        );
+        assert_eq!((group(&bea), guests(&mirror)), (Value::Null, 0));
+        chat(&ada, &["remove", id, &invited[0]]);
+        until("the free seat", || {
+            let shown = bea.shell.run(&["invite", "show", text(&new["url"])]);
+            !shown.err.contains("full")
+        });
+        assert_eq!(open(&bea, "accept", &new["url"])["state"], "accepted");
+        assert_eq!(list(&group(&bea)["members"]).len(), 50);
+    }
 }

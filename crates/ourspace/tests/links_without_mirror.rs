@@ -59,33 +59,6 @@ fn a_friend_who_needs_approval_is_told_so() {
 }
 
 #[test]
-fn the_long_form_outlasts_its_mirror_and_an_unsent_answer_says_so() {
-    let mut mirror = mirror();
-    let ada = member_of(&mirror, "Ada");
-    let id = &choir(&ada);
-    let new = create(&ada, &["--group", id, "--uses", "2"]);
-    mirror.stop();
-    let mut bea = person("Bea");
-    let short = bea.shell.run(&["invite", "accept", text(&new["url"])]);
-    assert!(short.refused(1).contains("could not reach"));
-    bea.stop();
-    let said = bea
-        .shell
-        .run(&["invite", "accept", text(&new["link"])])
-        .ok()
-        .to_owned();
-    assert!(said.contains("is sent once your node runs"), "{said}");
-    assert_eq!(open(&bea, "show", &new["link"])["unsent"], true);
-    bea.start();
-    bea.dial(&ada);
-    agree(&[&ada, &bea]);
-    assert_eq!(
-        ada.shell.json(&["invite", "revoke", "--group", id])["pending"],
-        true
-    );
-}
-
-#[test]
 fn a_group_has_at_most_50_open_links() {
     let ada = person("Ada");
     let id = &choir(&ada);
@@ -96,4 +69,35 @@ fn a_group_has_at_most_50_open_links() {
     ada.shell.run(&["invite", "revoke", first]).ok();
     ada.shell.run(&another).ok();
     assert_eq!(links(&ada).len(), 50);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn the_long_form_outlasts_its_mirror_and_an_unsent_answer_says_so() {
+        let mut mirror = mirror();
+        let ada = member_of(&mirror, "Ada");
+        let id = &choir(&ada);
+        let new = create(&ada, &["--group", id, "--uses", "2"]);
+        mirror.stop();
+        let mut bea = person("Bea");
+        let short = bea.shell.run(&["invite", "accept", text(&new["url"])]);
+        assert!(short.refused(1).contains("could not reach"));
+        bea.stop();
+        let said = bea
+            .shell
+            .run(&["invite", "accept", text(&new["link"])])
+            .ok()
+            .to_owned();
+        assert!(said.contains("is sent once your node runs"), "{said}");
+        assert_eq!(open(&bea, "show", &new["link"])["unsent"], true);
+        bea.start();
+        bea.dial(&ada);
+        agree(&[&ada, &bea]);
+        assert_eq!(
+            ada.shell.json(&["invite", "revoke", "--group", id])["pending"],
+            true
+        );
+    }
 }

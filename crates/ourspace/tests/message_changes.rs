@@ -134,23 +134,6 @@ fn changes_reach_a_contact() {
 }
 
 #[test]
-fn changes_reach_a_group() {
-    let [ada, mut bea] = [(); 2].map(|()| owner::node());
-    let id = create(&[&ada, &bea]);
-    changes_reach_the_other_side(&ada, &id, &bea, &id);
-
-    bea.stop();
-    send(&ada, &id, "While offline");
-    show(&[&ada], &id, &["Answer"]);
-    message(&ada, &["settings", &id, "--timer", "off"]);
-    send(&ada, &id, "Later");
-    until("the outbox", || last(&ada, &id)["status"] == "sent");
-    bea.start();
-    bea.dial(&ada);
-    show(&[&bea], &id, &["Answer", "While offline", "Later"]);
-}
-
-#[test]
 fn forged_changes_are_dropped() {
     let [ada, mut bea] = [(); 2].map(|()| owner::node());
     follow_each_other(&ada, &bea);
@@ -231,4 +214,25 @@ fn a_file_that_may_keep_its_location_is_refused_and_so_is_an_endless_recording()
         .set_len(17 << 20)
         .unwrap();
     refuses(&shell, &voice, "16 MiB");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn changes_reach_a_group() {
+        let [ada, mut bea] = [(); 2].map(|()| owner::node());
+        let id = create(&[&ada, &bea]);
+        changes_reach_the_other_side(&ada, &id, &bea, &id);
+
+        bea.stop();
+        send(&ada, &id, "While offline");
+        show(&[&ada], &id, &["Answer"]);
+        message(&ada, &["settings", &id, "--timer", "off"]);
+        send(&ada, &id, "Later");
+        until("the outbox", || last(&ada, &id)["status"] == "sent");
+        bea.start();
+        bea.dial(&ada);
+        show(&[&bea], &id, &["Answer", "While offline", "Later"]);
+    }
 }

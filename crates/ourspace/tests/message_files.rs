@@ -29,64 +29,6 @@ pub(crate) fn photo(comment: &str) -> Vec<u8> {
 }
 
 #[test]
-fn a_follower_carries_a_file_that_it_cannot_read() {
-    let [mut ada, mut bea, mirror] = [(); 3].map(|()| without_tox(Shell::new()));
-    follow_each_other(&ada, &bea);
-    mirror.follow(&ada.account, &ada);
-    send(&ada, &bea.account, "hello");
-    until("the receipt", || {
-        last(&ada, &bea.account)["status"] == "delivered"
-    });
-    bea.kill();
-    let bytes = b"zqsecretfileforbea ".repeat(150_000);
-    send_file(&ada, &bea.account, "notes.txt", &bytes);
-    until("the outbox", || {
-        last(&ada, &bea.account)["status"] == "sent"
-    });
-    catches_up(&mirror, &ada, "marker");
-    let stored = |shell: &Shell| {
-        let files = fs::read_dir(shell.home().join("files"))
-            .into_iter()
-            .flatten();
-        files
-            .map(|file| {
-                file.and_then(|file| file.metadata())
-                    .map_or(0, |file| file.len())
-            })
-            .sum::<u64>()
-    };
-    until("the mirror's copy", || {
-        mirror.shell.json(&["status"])["media_files"] == 1
-    });
-    mirror.wait_for_feed(&ada);
-    ada.kill();
-    bea.start();
-    bea.dial(&mirror);
-    assert!(received(&bea, &ada.account, "notes.txt") == bytes);
-    assert_eq!(
-        containing(mirror.shell.folder(), b"zqsecretfileforbea"),
-        [""; 0]
-    );
-
-    // The acknowledgement takes the file out of the feed, and both sides keep it.
-    ada.start();
-    ada.dial(&bea);
-    ada.dial(&mirror);
-    until("the mirror's cleanup", || stored(&mirror.shell) == 0);
-    catches_up(&bea, &ada, "later");
-    assert!(received(&ada, &bea.account, "notes.txt") == bytes);
-    bea.shell.run(&["backup", "backup"]).ok();
-    let restored = Shell::empty();
-    let backup = bea.shell.folder().join("backup");
-    restored.run(&["restore", backup.to_str().unwrap()]).ok();
-    assert!(saved(&restored, &ada.account, &last(&bea, &ada.account)["id"]) == bytes);
-    bea.shell
-        .run(&["message", "delete", &ada.account, "--all"])
-        .ok();
-    until("the deletion", || stored(&bea.shell) == 0);
-}
-
-#[test]
 fn photos_lose_their_metadata_and_other_files_never_run_in_the_app() {
     let node = without_tox(Shell::new());
     let shell = &node.shell;
@@ -161,4 +103,66 @@ fn a_file_that_cannot_be_sent_is_explained() {
         assert!(refused.refused(1).contains(error), "{}", refused.err);
     }
     assert_eq!(shell.json(&["message", "contacts"]), serde_json::json!([]));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_follower_carries_a_file_that_it_cannot_read() {
+        let [mut ada, mut bea, mirror] = [(); 3].map(|()| without_tox(Shell::new()));
+        follow_each_other(&ada, &bea);
+        mirror.follow(&ada.account, &ada);
+        send(&ada, &bea.account, "hello");
+        until("the receipt", || {
+            last(&ada, &bea.account)["status"] == "delivered"
+        });
+        bea.kill();
+        let bytes = b"zqsecretfileforbea ".repeat(150_000);
+        send_file(&ada, &bea.account, "notes.txt", &bytes);
+        until("the outbox", || {
+            last(&ada, &bea.account)["status"] == "sent"
+        });
+        catches_up(&mirror, &ada, "marker");
+        let stored = |shell: &Shell| {
+            let files = fs::read_dir(shell.home().join("files"))
+                .into_iter()
+                .flatten();
+            files
+                .map(|file| {
+                    file.and_then(|file| file.metadata())
+                        .map_or(0, |file| file.len())
+                })
+                .sum::<u64>()
+        };
+        until("the mirror's copy", || {
+            mirror.shell.json(&["status"])["media_files"] == 1
+        });
+        mirror.wait_for_feed(&ada);
+        ada.kill();
+        bea.start();
+        bea.dial(&mirror);
+        assert!(received(&bea, &ada.account, "notes.txt") == bytes);
+        assert_eq!(
+            containing(mirror.shell.folder(), b"zqsecretfileforbea"),
+            [""; 0]
+        );
+
+        // The acknowledgement takes the file out of the feed, and both sides keep it.
+        ada.start();
+        ada.dial(&bea);
+        ada.dial(&mirror);
+        until("the mirror's cleanup", || stored(&mirror.shell) == 0);
+        catches_up(&bea, &ada, "later");
+        assert!(received(&ada, &bea.account, "notes.txt") == bytes);
+        bea.shell.run(&["backup", "backup"]).ok();
+        let restored = Shell::empty();
+        let backup = bea.shell.folder().join("backup");
+        restored.run(&["restore", backup.to_str().unwrap()]).ok();
+        assert!(saved(&restored, &ada.account, &last(&bea, &ada.account)["id"]) == bytes);
+        bea.shell
+            .run(&["message", "delete", &ada.account, "--all"])
+            .ok();
+        until("the deletion", || stored(&bea.shell) == 0);
+    }
 }

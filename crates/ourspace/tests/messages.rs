@@ -95,43 +95,6 @@ fn a_follower_carries_messages_between_people_who_are_never_online_together() {
 }
 
 #[test]
-fn all_devices_and_a_restored_backup_show_the_same_conversation() {
-    let [ada, bea] = [(); 2].map(|()| without_tox(Shell::new()));
-    follow_each_other(&ada, &bea);
-    let agree = |nodes: &[&Node], texts: &[&str]| {
-        for node in nodes {
-            let other = if node.account == ada.account {
-                &bea
-            } else {
-                &ada
-            };
-            until(texts[texts.len() - 1], || {
-                conversation(node, &other.account, "text") == texts
-            });
-        }
-    };
-    send(&ada, &bea.account, "one");
-    agree(&[&bea], &["one"]);
-    send(&bea, &ada.account, "two");
-    agree(&[&ada], &["one", "two"]);
-
-    let laptop = second_device(&ada);
-    laptop.dial(&bea);
-    agree(&[&laptop], &["one", "two"]);
-    send(&laptop, &bea.account, "three");
-    agree(&[&ada, &bea], &["one", "two", "three"]);
-    send(&bea, &ada.account, "four");
-    agree(&[&ada, &laptop], &["one", "two", "three", "four"]);
-
-    bea.shell.run(&["backup", "backup"]).ok();
-    let restored = Shell::empty();
-    let backup = bea.shell.folder().join("backup");
-    restored.run(&["restore", backup.to_str().unwrap()]).ok();
-    let list = ["message", "list", &ada.account];
-    assert_eq!(restored.json(&list).as_array().unwrap().len(), 4);
-}
-
-#[test]
 fn a_missing_library_and_bad_input_are_explained() {
     let mut shell = Shell::new();
     shell.env.push((
@@ -277,4 +240,45 @@ fn the_call_socket_refuses_other_origins_and_malformed_messages() {
         &|socket| socket.0.get_mut().write_all(&huge).unwrap(),
         "malformed or oversized message",
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn all_devices_and_a_restored_backup_show_the_same_conversation() {
+        let [ada, bea] = [(); 2].map(|()| without_tox(Shell::new()));
+        follow_each_other(&ada, &bea);
+        let agree = |nodes: &[&Node], texts: &[&str]| {
+            for node in nodes {
+                let other = if node.account == ada.account {
+                    &bea
+                } else {
+                    &ada
+                };
+                until(texts[texts.len() - 1], || {
+                    conversation(node, &other.account, "text") == texts
+                });
+            }
+        };
+        send(&ada, &bea.account, "one");
+        agree(&[&bea], &["one"]);
+        send(&bea, &ada.account, "two");
+        agree(&[&ada], &["one", "two"]);
+
+        let laptop = second_device(&ada);
+        laptop.dial(&bea);
+        agree(&[&laptop], &["one", "two"]);
+        send(&laptop, &bea.account, "three");
+        agree(&[&ada, &bea], &["one", "two", "three"]);
+        send(&bea, &ada.account, "four");
+        agree(&[&ada, &laptop], &["one", "two", "three", "four"]);
+
+        bea.shell.run(&["backup", "backup"]).ok();
+        let restored = Shell::empty();
+        let backup = bea.shell.folder().join("backup");
+        restored.run(&["restore", backup.to_str().unwrap()]).ok();
+        let list = ["message", "list", &ada.account];
+        assert_eq!(restored.json(&list).as_array().unwrap().len(), 4);
+    }
 }

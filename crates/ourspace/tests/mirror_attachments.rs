@@ -160,24 +160,28 @@ fn files_take_at_most_half_of_the_quota_and_an_interrupted_upload_resumes() {
     assert!(status(&ada)["hosts"][0]["usage"]["backups"].as_u64() > Some(1_900_000));
 }
 
-#[test]
-fn a_mirror_keeps_100_000_files_and_restores_the_last_of_them() {
-    let mirror = mirror();
-    let (words, shell) = Phrases::create();
-    let mut ada = join(shell, &code(&mirror.shell));
-    let to = &mirror.account;
-    attach(&ada, to, 100);
-    add_empty(&back_up(&mirror, &ada)[0], MAX_ATTACHMENTS - 2);
-    let [fitting, _] = [200, 30_000].map(|size| attach(&ada, to, size));
-    assert_eq!(back_up(&mirror, &ada).len(), MAX_ATTACHMENTS);
-    assert_eq!(status(&ada)["hosts"][0]["backup"]["skipped_files"], 1);
-    ada.kill();
+mod slow {
+    use super::*;
 
-    let shell = Shell::empty();
-    restore(&shell, &words.recovery, &["--mirror", &code(&mirror.shell)]).ok();
-    let restored = without_tox(shell);
-    until("the file", || {
-        restored.shell.json(&["message", "list", to])[1]["file"]["state"] == "complete"
-    });
-    assert!(saved(&restored.shell, to, &fitting) == noise(200));
+    #[test]
+    fn a_mirror_keeps_100_000_files_and_restores_the_last_of_them() {
+        let mirror = mirror();
+        let (words, shell) = Phrases::create();
+        let mut ada = join(shell, &code(&mirror.shell));
+        let to = &mirror.account;
+        attach(&ada, to, 100);
+        add_empty(&back_up(&mirror, &ada)[0], MAX_ATTACHMENTS - 2);
+        let [fitting, _] = [200, 30_000].map(|size| attach(&ada, to, size));
+        assert_eq!(back_up(&mirror, &ada).len(), MAX_ATTACHMENTS);
+        assert_eq!(status(&ada)["hosts"][0]["backup"]["skipped_files"], 1);
+        ada.kill();
+
+        let shell = Shell::empty();
+        restore(&shell, &words.recovery, &["--mirror", &code(&mirror.shell)]).ok();
+        let restored = without_tox(shell);
+        until("the file", || {
+            restored.shell.json(&["message", "list", to])[1]["file"]["state"] == "complete"
+        });
+        assert!(saved(&restored.shell, to, &fitting) == noise(200));
+    }
 }

@@ -238,43 +238,6 @@ fn an_encrypted_directory_comes_back_encrypted() {
     assert!(shell.run(&["mute"]).ok().contains("election"));
 }
 
-#[test]
-fn three_devices_keep_their_backups_and_leaving_does_not_drop_the_one_with_messages() {
-    let mirror = mirror();
-    let code = &code(&mirror.shell);
-    let elsewhere = self::code(&self::mirror().shell);
-    let (words, shell) = Phrases::create();
-    let mut ada = join(shell, code);
-    send(&ada, &mirror.account, "Only here");
-    ada.shell.run(&["host", "backup"]).ok();
-    ada.kill();
-    let [.., last] = [(); 3].map(|()| {
-        let other = join(words.restore().1, code);
-        other.shell.run(&["host", "backup"]).ok();
-        other
-    });
-    let entries = folder(&mirror, &ada).read_dir().unwrap();
-    let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    assert_eq!(names.filter(|name| name.starts_with("0x")).count(), 3);
-    assert!(folder(&mirror, &ada).join(device(&ada.shell)).exists());
-    ada.shell
-        .run(&["host", "remove", text(&status(&ada)["hosts"][0]["id"])])
-        .ok();
-    ada.start();
-    until("the refusal", || {
-        last.shell.run(&["host", "backup"]).ok();
-        last.shell
-            .run(&["host", "move", &elsewhere])
-            .err
-            .contains("this device lacks")
-    });
-    let id = status(&last)["hosts"][0]["id"].clone();
-    let remove = ["host", "remove", text(&id)];
-    refuses(&last.shell, &remove, "this device lacks");
-    last.shell.run(&["host", "backup", "off"]).ok();
-    last.shell.run(&remove).ok();
-}
-
 /// `OURSPACE_SOAK_KILLS` sets the number of kills.
 #[test]
 fn a_restore_starts_again_when_the_device_replaces_its_backup() {
@@ -309,56 +272,97 @@ fn a_restore_starts_again_when_the_device_replaces_its_backup() {
     assert!(copy.run(&["timeline"]).ok().contains("Meanwhile"));
 }
 
-#[test]
-fn a_mirror_that_is_killed_at_random_and_then_replaced_loses_nothing() {
-    let mut old = mirror();
-    let (words, shell) = Phrases::create();
-    let mut ada = join(shell, &code(&old.shell));
-    let mut bea = user_of(&old);
-    follow_each_other(&ada, &bea);
-    close_laptop(&mut bea);
-    let kills = std::env::var("OURSPACE_SOAK_KILLS").map_or(5, |text| text.parse().unwrap());
-    let mut random = Random::new(kills as u64);
-    for round in 0..kills {
-        ada.shell.run(&["host", "wait"]).ok();
-        ada.post(&[&long_text(round as u64)]);
-        send(&ada, &bea.account, &round.to_string());
-        std::thread::scope(|scope| {
-            scope.spawn(|| ada.shell.run(&["host", "backup"]));
-            sleep(Duration::from_millis(random.below(1_000) as u64));
-            old.kill();
-            assert!(old.texts(&ada.account).len() >= round);
-            old.start();
-            let copy = Shell::empty();
-            restore(&copy, &words.recovery, &["--mirror", &code(&old.shell)]).ok();
-            assert!(
-                copy.json(&["timeline", "--limit", "1000"])
-                    .as_array()
-                    .unwrap()
-                    .len()
-                    >= round
-            );
-            old.dial(&ada);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn three_devices_keep_their_backups_and_leaving_does_not_drop_the_one_with_messages() {
+        let mirror = mirror();
+        let code = &code(&mirror.shell);
+        let elsewhere = self::code(&self::mirror().shell);
+        let (words, shell) = Phrases::create();
+        let mut ada = join(shell, code);
+        send(&ada, &mirror.account, "Only here");
+        ada.shell.run(&["host", "backup"]).ok();
+        ada.kill();
+        let [.., last] = [(); 3].map(|()| {
+            let other = join(words.restore().1, code);
+            other.shell.run(&["host", "backup"]).ok();
+            other
         });
+        let entries = folder(&mirror, &ada).read_dir().unwrap();
+        let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+        assert_eq!(names.filter(|name| name.starts_with("0x")).count(), 3);
+        assert!(folder(&mirror, &ada).join(device(&ada.shell)).exists());
+        ada.shell
+            .run(&["host", "remove", text(&status(&ada)["hosts"][0]["id"])])
+            .ok();
+        ada.start();
+        until("the refusal", || {
+            last.shell.run(&["host", "backup"]).ok();
+            last.shell
+                .run(&["host", "move", &elsewhere])
+                .err
+                .contains("this device lacks")
+        });
+        let id = status(&last)["hosts"][0]["id"].clone();
+        let remove = ["host", "remove", text(&id)];
+        refuses(&last.shell, &remove, "this device lacks");
+        last.shell.run(&["host", "backup", "off"]).ok();
+        last.shell.run(&remove).ok();
     }
-    old.kill();
-    let new = mirror();
-    let code = &code(&new.shell);
-    ada.shell.run(&["host", "move", code]).ok();
-    close_laptop(&mut ada);
-    bea.start();
-    bea.dial(&new);
-    until("the messages", || {
-        conversation(&bea, &ada.account, "text").len() == kills
-    });
-    let shell = Shell::empty();
-    restore(&shell, &words.recovery, &["--mirror", code]).ok();
-    let restored = without_tox(shell);
-    assert_eq!(
-        [
-            new.texts(&ada.account).len(),
-            conversation(&restored, &bea.account, "text").len()
-        ],
-        [kills; 2]
-    );
+
+    #[test]
+    fn a_mirror_that_is_killed_at_random_and_then_replaced_loses_nothing() {
+        let mut old = mirror();
+        let (words, shell) = Phrases::create();
+        let mut ada = join(shell, &code(&old.shell));
+        let mut bea = user_of(&old);
+        follow_each_other(&ada, &bea);
+        close_laptop(&mut bea);
+        let kills = std::env::var("OURSPACE_SOAK_KILLS").map_or(5, |text| text.parse().unwrap());
+        let mut random = Random::new(kills as u64);
+        for round in 0..kills {
+            ada.shell.run(&["host", "wait"]).ok();
+            ada.post(&[&long_text(round as u64)]);
+            send(&ada, &bea.account, &round.to_string());
+            std::thread::scope(|scope| {
+                scope.spawn(|| ada.shell.run(&["host", "backup"]));
+                sleep(Duration::from_millis(random.below(1_000) as u64));
+                old.kill();
+                assert!(old.texts(&ada.account).len() >= round);
+                old.start();
+                let copy = Shell::empty();
+                restore(&copy, &words.recovery, &["--mirror", &code(&old.shell)]).ok();
+                assert!(
+                    copy.json(&["timeline", "--limit", "1000"])
+                        .as_array()
+                        .unwrap()
+                        .len()
+                        >= round
+                );
+                old.dial(&ada);
+            });
+        }
+        old.kill();
+        let new = mirror();
+        let code = &code(&new.shell);
+        ada.shell.run(&["host", "move", code]).ok();
+        close_laptop(&mut ada);
+        bea.start();
+        bea.dial(&new);
+        until("the messages", || {
+            conversation(&bea, &ada.account, "text").len() == kills
+        });
+        let shell = Shell::empty();
+        restore(&shell, &words.recovery, &["--mirror", code]).ok();
+        let restored = without_tox(shell);
+        assert_eq!(
+            [
+                new.texts(&ada.account).len(),
+                conversation(&restored, &bea.account, "text").len()
+            ],
+            [kills; 2]
+        );
+    }
 }

@@ -74,30 +74,34 @@ fn stranger_reply_and_deletion_propagate_despite_offline_author() {
     });
 }
 
-#[test]
-fn notices_sent_just_before_shutdown_are_delivered() {
-    let (author, mirror, target) = asked();
-    let mut stranger = Node::new();
-    stranger.dial(&author);
-    let reply = stranger.post(&["--reply-to", &target, "I think so, too"]);
-    let both = |what: &str, answers: &[&str]| {
-        until(what, || {
-            let all = [&author, &mirror].map(|node| node.answers(&target));
-            all.iter().all(|one| one == answers)
-        });
-    };
-    both("the answer", &["I think so, too"]);
-    stranger.shell.run(&["delete", "--yes", &reply]).ok();
-    stranger.post(&["--reply-to", &target, "I doubt it"]);
-    stranger.stop();
-    both("another one in its place", &["I doubt it"]);
-    // A follower of a reply's author forwards the notice if that author had no time to.
-    author.follow(&stranger.account, &author);
-    stranger.start();
-    stranger.dial(&author);
-    until("the feed", || author.texts(&stranger.account).len() == 1);
-    stranger.post(&["--reply-to", &target, "and yet"]);
-    until("the news", || author.texts(&stranger.account).len() == 2);
-    stranger.kill();
-    both("both", &["I doubt it", "and yet"]);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn notices_sent_just_before_shutdown_are_delivered() {
+        let (author, mirror, target) = asked();
+        let mut stranger = Node::new();
+        stranger.dial(&author);
+        let reply = stranger.post(&["--reply-to", &target, "I think so, too"]);
+        let both = |what: &str, answers: &[&str]| {
+            until(what, || {
+                let all = [&author, &mirror].map(|node| node.answers(&target));
+                all.iter().all(|one| one == answers)
+            });
+        };
+        both("the answer", &["I think so, too"]);
+        stranger.shell.run(&["delete", "--yes", &reply]).ok();
+        stranger.post(&["--reply-to", &target, "I doubt it"]);
+        stranger.stop();
+        both("another one in its place", &["I doubt it"]);
+        // A follower of a reply's author forwards the notice if that author had no time to.
+        author.follow(&stranger.account, &author);
+        stranger.start();
+        stranger.dial(&author);
+        until("the feed", || author.texts(&stranger.account).len() == 1);
+        stranger.post(&["--reply-to", &target, "and yet"]);
+        until("the news", || author.texts(&stranger.account).len() == 2);
+        stranger.kill();
+        both("both", &["I doubt it", "and yet"]);
+    }
 }

@@ -42,52 +42,6 @@ fn beginning(shell: &Shell) -> (App, Value) {
     (app, output["app"].clone())
 }
 
-#[test]
-fn new_user_completes_walkthrough_in_browser() {
-    let neighbour = Node::new();
-    neighbour.shell.run(&["profile", "--name", "Bea"]).ok();
-    neighbour.post(&["Bread from the oven, still warm."]);
-    let link = neighbour.shell.json(&["whoami"])["link"].clone();
-    let shell = Shell::empty();
-    let (_app, app) = beginning(&shell);
-    let job = json!({
-        "modules": peers().join("node/node_modules"),
-        "app": app,
-        "link": link,
-        "picture": Path::new(env!("CARGO_MANIFEST_DIR")).join("demo/lake.jpg"),
-        "shots": std::env::var("OURSPACE_SHOTS").ok(),
-    });
-    let report = browse(include_str!("peers/app.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
-    assert_eq!(report["pages"], 135);
-}
-
-#[test]
-fn keyboard_navigation_and_video_playback_work() {
-    let reader = Node::new();
-    let shell = Shell::empty();
-    let (_app, app) = beginning(&shell);
-    let job = json!({
-        "modules": peers().join("node/node_modules"),
-        "app": app,
-        "reader": reader.app,
-        "link": reader.shell.json(&["whoami"])["link"],
-        "scratch": shell.folder(),
-    });
-    let report = browse(include_str!("peers/keys.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
-}
-
-#[test]
-fn browser_wallet_signs_initial_and_device_grants() {
-    sign_in_the_browser(false);
-}
-
-#[test]
-fn a_wallet_that_refuses_typed_data_signs_text() {
-    sign_in_the_browser(true);
-}
-
 fn sign_in_the_browser(text_only: bool) {
     let shell = Shell::empty();
     let further = Shell::empty();
@@ -174,110 +128,6 @@ fn visitor_browser_verifies_public_feed() {
     });
 }
 
-/// Each line becomes a post; some also serve as names, titles, warnings and alt text.
-#[test]
-fn untrusted_content_renders_as_inert_text() {
-    let stranger = Node::new();
-    let reader = Node::new();
-    let lines: Vec<&str> = include_str!("peers/strangers.txt").lines().collect();
-    let sound = stranger.shell.folder().join("sound.wav");
-    std::fs::write(&sound, served::sound()).unwrap();
-    for (at, line) in lines.iter().enumerate() {
-        let mut words = vec![*line];
-        // Some rules do not treat a lone tag as text.
-        if at % 4 == 0 {
-            words.extend(["--title", line, "--warning", line, "--media"]);
-            words.extend([sound.to_str().unwrap(), "--alt", line]);
-        }
-        stranger.post(&words);
-    }
-    let marks = lines[1];
-    stranger
-        .shell
-        .run(&["profile", "--name", marks, "--bio", &lines.join("\n\n")])
-        .ok();
-    let guest = Guest::enter(&reader.app);
-    guest.follow(&stranger.shell);
-    let last = lines.last().unwrap();
-    until("the last post", || {
-        reader
-            .texts(&stranger.account)
-            .iter()
-            .any(|text| text == last)
-    });
-    let profile = format!("/at/{}", stranger.account);
-    let post = served::after(&guest.page("/"), "data-post=\"").to_owned();
-    let pages = [
-        "/",
-        "/catch-up",
-        "/people",
-        "/network",
-        "/search?q=hit",
-        &profile,
-        &format!("{profile}?tab=media"),
-        &format!("/at/{post}"),
-        &format!("/write?quote={post}"),
-    ];
-    let modules = peers().join("node/node_modules");
-    let job = json!({ "modules": modules, "app": reader.app, "pages": pages });
-    let report = browse(include_str!("peers/safety.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
-    assert!(report["looked"].as_u64().unwrap() > 60, "{report:#}");
-    assert_eq!(report["firefox"], "Timeline");
-}
-
-#[test]
-fn open_pages_stay_in_sync() {
-    let author = Node::new();
-    let reader = Node::new();
-    author
-        .shell
-        .run(&["profile", "--name", "Ada Lindqvist"])
-        .ok();
-    let demo = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo");
-    let pictures = ["lake.jpg", "dusk.jpg", "forest.jpg"].map(|name| demo.join(name));
-    let job = json!({
-        "modules": peers().join("node/node_modules"),
-        "author": author.app,
-        "reader": reader.app,
-        "link": format!("ourspace:{}?peer={}", author.account, author.listen),
-        "pictures": pictures,
-    });
-    let report = browse(include_str!("peers/open.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
-}
-
-#[test]
-fn thread_receives_replies_while_author_is_offline() {
-    let mut author = Node::new();
-    let follower = Node::new();
-    let newcomer = Node::new();
-    let picture = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo/lake.jpg");
-    author.post(&["Gone fishing", "--media", picture.to_str().unwrap()]);
-    let friend = Guest::enter(&follower.app);
-    friend.follow(&author.shell);
-    until("the picture", || friend.page("/").contains("data-zoom"));
-    follower.wait_for_feed(&author);
-    author.stop();
-    let modules = peers().join("node/node_modules");
-    let link = format!("ourspace:{}?peer={}", author.account, follower.listen);
-    let job = json!({ "modules": modules, "app": newcomer.app, "link": link });
-    let report = browse(include_str!("peers/away.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
-    // The follower sees the reply, as does the author once back online.
-    let post = served::after(&friend.page("/"), "data-post=\"").to_owned();
-    until("the answer", || {
-        friend
-            .page(&format!("/at/{post}"))
-            .contains("Bring one for me")
-    });
-    author.start();
-    let returned = Guest::enter(&author.app);
-    until("the alert", || {
-        returned.page("/alerts").contains("Bring one for me")
-    });
-}
-
 #[test]
 fn conversations_happen_in_place() {
     let [ada, bob, cy] = ["Ada", "Bob Stone", "Cy"].map(|name| {
@@ -306,4 +156,158 @@ fn conversations_happen_in_place() {
         browse(include_str!("peers/conversations.mjs"), &job),
         json!([])
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn new_user_completes_walkthrough_in_browser() {
+        let neighbour = Node::new();
+        neighbour.shell.run(&["profile", "--name", "Bea"]).ok();
+        neighbour.post(&["Bread from the oven, still warm."]);
+        let link = neighbour.shell.json(&["whoami"])["link"].clone();
+        let shell = Shell::empty();
+        let (_app, app) = beginning(&shell);
+        let job = json!({
+            "modules": peers().join("node/node_modules"),
+            "app": app,
+            "link": link,
+            "picture": Path::new(env!("CARGO_MANIFEST_DIR")).join("demo/lake.jpg"),
+            "shots": std::env::var("OURSPACE_SHOTS").ok(),
+        });
+        let report = browse(include_str!("peers/app.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+        assert_eq!(report["pages"], 135);
+    }
+
+    #[test]
+    fn keyboard_navigation_and_video_playback_work() {
+        let reader = Node::new();
+        let shell = Shell::empty();
+        let (_app, app) = beginning(&shell);
+        let job = json!({
+            "modules": peers().join("node/node_modules"),
+            "app": app,
+            "reader": reader.app,
+            "link": reader.shell.json(&["whoami"])["link"],
+            "scratch": shell.folder(),
+        });
+        let report = browse(include_str!("peers/keys.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+    }
+
+    #[test]
+    fn browser_wallet_signs_initial_and_device_grants() {
+        sign_in_the_browser(false);
+    }
+
+    #[test]
+    fn a_wallet_that_refuses_typed_data_signs_text() {
+        sign_in_the_browser(true);
+    }
+
+    /// Each line becomes a post; some also serve as names, titles, warnings and alt text.
+    #[test]
+    fn untrusted_content_renders_as_inert_text() {
+        let stranger = Node::new();
+        let reader = Node::new();
+        let lines: Vec<&str> = include_str!("peers/strangers.txt").lines().collect();
+        let sound = stranger.shell.folder().join("sound.wav");
+        std::fs::write(&sound, served::sound()).unwrap();
+        for (at, line) in lines.iter().enumerate() {
+            let mut words = vec![*line];
+            // Some rules do not treat a lone tag as text.
+            if at % 4 == 0 {
+                words.extend(["--title", line, "--warning", line, "--media"]);
+                words.extend([sound.to_str().unwrap(), "--alt", line]);
+            }
+            stranger.post(&words);
+        }
+        let marks = lines[1];
+        stranger
+            .shell
+            .run(&["profile", "--name", marks, "--bio", &lines.join("\n\n")])
+            .ok();
+        let guest = Guest::enter(&reader.app);
+        guest.follow(&stranger.shell);
+        let last = lines.last().unwrap();
+        until("the last post", || {
+            reader
+                .texts(&stranger.account)
+                .iter()
+                .any(|text| text == last)
+        });
+        let profile = format!("/at/{}", stranger.account);
+        let post = served::after(&guest.page("/"), "data-post=\"").to_owned();
+        let pages = [
+            "/",
+            "/catch-up",
+            "/people",
+            "/network",
+            "/search?q=hit",
+            &profile,
+            &format!("{profile}?tab=media"),
+            &format!("/at/{post}"),
+            &format!("/write?quote={post}"),
+        ];
+        let modules = peers().join("node/node_modules");
+        let job = json!({ "modules": modules, "app": reader.app, "pages": pages });
+        let report = browse(include_str!("peers/safety.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+        assert!(report["looked"].as_u64().unwrap() > 60, "{report:#}");
+        assert_eq!(report["firefox"], "Timeline");
+    }
+
+    #[test]
+    fn open_pages_stay_in_sync() {
+        let author = Node::new();
+        let reader = Node::new();
+        author
+            .shell
+            .run(&["profile", "--name", "Ada Lindqvist"])
+            .ok();
+        let demo = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo");
+        let pictures = ["lake.jpg", "dusk.jpg", "forest.jpg"].map(|name| demo.join(name));
+        let job = json!({
+            "modules": peers().join("node/node_modules"),
+            "author": author.app,
+            "reader": reader.app,
+            "link": format!("ourspace:{}?peer={}", author.account, author.listen),
+            "pictures": pictures,
+        });
+        let report = browse(include_str!("peers/open.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+    }
+
+    #[test]
+    fn thread_receives_replies_while_author_is_offline() {
+        let mut author = Node::new();
+        let follower = Node::new();
+        let newcomer = Node::new();
+        let picture = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo/lake.jpg");
+        author.post(&["Gone fishing", "--media", picture.to_str().unwrap()]);
+        let friend = Guest::enter(&follower.app);
+        friend.follow(&author.shell);
+        until("the picture", || friend.page("/").contains("data-zoom"));
+        follower.wait_for_feed(&author);
+        author.stop();
+        let modules = peers().join("node/node_modules");
+        let link = format!("ourspace:{}?peer={}", author.account, follower.listen);
+        let job = json!({ "modules": modules, "app": newcomer.app, "link": link });
+        let report = browse(include_str!("peers/away.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+        // The follower sees the reply, as does the author once back online.
+        let post = served::after(&friend.page("/"), "data-post=\"").to_owned();
+        until("the answer", || {
+            friend
+                .page(&format!("/at/{post}"))
+                .contains("Bring one for me")
+        });
+        author.start();
+        let returned = Guest::enter(&author.app);
+        until("the alert", || {
+            returned.page("/alerts").contains("Bring one for me")
+        });
+    }
 }

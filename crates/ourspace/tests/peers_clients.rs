@@ -47,59 +47,63 @@ fn mastodon_py_goes_through_a_day() {
 }
 
 #[test]
-fn toot_goes_through_a_day() {
-    scenario("days", "toot");
-}
-
-#[test]
-fn masto_and_megalodon_go_through_a_day() {
-    scenario("days", "javascript");
-}
-
-#[test]
 fn nothing_private_shows_without_its_scope() {
     scenario("guards", "privacy");
 }
 
-#[test]
-fn bad_requests_are_refused_and_publish_nothing() {
-    scenario("guards", "bad_input");
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn paging_skips_and_repeats_nothing_with_late_arrivals() {
-    scenario("guards", "paging");
-}
+    #[test]
+    fn toot_goes_through_a_day() {
+        scenario("days", "toot");
+    }
 
-#[test]
-fn deleting_takes_a_messages_files_and_spares_what_a_redraft_would_lose() {
-    scenario("changes", "deletions");
-}
+    #[test]
+    fn masto_and_megalodon_go_through_a_day() {
+        scenario("days", "javascript");
+    }
 
-#[test]
-fn filters_are_edited_keyword_by_keyword() {
-    scenario("changes", "filters");
-}
+    #[test]
+    fn bad_requests_are_refused_and_publish_nothing() {
+        scenario("guards", "bad_input");
+    }
 
-#[test]
-fn a_feed_keeps_its_renamed_list_and_pages_upward() {
-    scenario("changes", "feeds");
-}
+    #[test]
+    fn paging_skips_and_repeats_nothing_with_late_arrivals() {
+        scenario("guards", "paging");
+    }
 
-#[test]
-fn generated_clients_run_the_examples() {
-    scenario("generated", "examples");
-}
+    #[test]
+    fn deleting_takes_a_messages_files_and_spares_what_a_redraft_would_lose() {
+        scenario("changes", "deletions");
+    }
 
-#[test]
-fn a_browser_authorizes_a_web_client_and_shares_a_feed() {
-    let (ada, bob) = pair();
-    let host = ourspace_testkit::web_host::WebHost::start(
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/web").as_ref(),
-    )
-    .unwrap();
-    peers_blog::run(
-        "await import('./tests/peers/clients/browser.mjs')",
-        json!({ "ada": ada.app, "bob": bob.app, "client": host.url }),
-    );
+    #[test]
+    fn filters_are_edited_keyword_by_keyword() {
+        scenario("changes", "filters");
+    }
+
+    #[test]
+    fn a_feed_keeps_its_renamed_list_and_pages_upward() {
+        scenario("changes", "feeds");
+    }
+
+    #[test]
+    fn generated_clients_run_the_examples() {
+        scenario("generated", "examples");
+    }
+
+    #[test]
+    fn a_browser_authorizes_a_web_client_and_shares_a_feed() {
+        let (ada, bob) = pair();
+        let host = ourspace_testkit::web_host::WebHost::start(
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/web").as_ref(),
+        )
+        .unwrap();
+        peers_blog::run(
+            "await import('./tests/peers/clients/browser.mjs')",
+            json!({ "ada": ada.app, "bob": bob.app, "client": host.url }),
+        );
+    }
 }

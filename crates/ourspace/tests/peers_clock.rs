@@ -17,56 +17,6 @@ use crate::{
     tox::{conversation, send},
 };
 
-#[test]
-fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
-    let mut ada = owner::node();
-    let bea = owner::node();
-    let cy = owner::node();
-    befriend(&ada, &bea);
-    cy.follow(&ada.account, &ada);
-    befriend(&ada, &cy);
-    ada.stop();
-    set_clock(&mut ada.shell, "+1d");
-    send(&ada, &bea.account, "0");
-    ada.post(&["Public, from the future"]);
-    ada.post(&["--audience", "friends", "Encrypted, from the future"]);
-    set_clock(&mut ada.shell, "+0");
-    assert!(
-        ada.shell
-            .run(&["post", "Locked"])
-            .refused(1)
-            .contains("repair --clock")
-    );
-    assert!(
-        ada.shell
-            .run(&["doctor"])
-            .out
-            .contains("ahead of the clock")
-    );
-    ada.shell.run(&["friend", "remove", &cy.account]).ok();
-    let mut sent: Vec<String> = (0..9).map(|number| number.to_string()).collect();
-    sent[1..]
-        .iter()
-        .for_each(|message| send(&ada, &bea.account, message));
-
-    ada.start();
-    ada.dial(&bea);
-    ada.dial(&cy);
-    until("the posts", || {
-        bea.texts(&ada.account) == ["Encrypted, from the future", "Public, from the future"]
-    });
-    until("the messages", || {
-        conversation(&bea, &ada.account, "text") == sent
-    });
-    send(&bea, &ada.account, "An answer");
-    sent.push("An answer".to_owned());
-    until("the answer", || {
-        conversation(&ada, &bea.account, "text") == sent
-    });
-    assert!(!reaches_reader(&ada, &cy, "After the removal"));
-    ada.shell.run(&["verify"]).ok();
-}
-
 /// A data directory whose clock [`step_clock`] changes while its node runs.
 fn with_adjustable_clock(offset: &str) -> Shell {
     let mut shell = Shell::new();
@@ -171,37 +121,6 @@ fn an_account_that_was_created_in_the_future_is_repaired_in_the_app() {
     ada.shell.run(&["verify"]).ok();
 }
 
-#[test]
-fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
-    let mut ada = owner::node();
-    let bea = owner::node();
-    befriend(&ada, &bea);
-    let stolen = second_device(&ada);
-    stolen.dial(&bea);
-    catches_up(&stolen, &ada, "First");
-    catches_up(&bea, &stolen, "Second");
-    assert!(reaches_reader(&bea, &stolen, "Before the revocation"));
-    until("the other device's post", || {
-        reads(&ada, &ada.account, "Second")
-    });
-    ada.stop();
-    set_clock(&mut ada.shell, "+30d");
-    ada.shell
-        .run(&["device", "revoke", &owner::device(&stolen.shell)])
-        .ok();
-    ada.post(&["--audience", "friends", "Third"]);
-    set_clock(&mut ada.shell, "+0");
-    assert_eq!(ada.shell.json(&["repair", "--clock"])["redated"], true);
-    ada.shell.run(&["verify"]).ok();
-    ada.start();
-    ada.dial(&bea);
-    until("the posts", || {
-        bea.texts(&ada.account) == ["Third", "Second", "First"]
-    });
-    assert!(!reaches_reader(&bea, &stolen, "After the revocation"));
-    assert!(reaches_reader(&bea, &ada, "For the owner"));
-}
-
 /// On Linux, a suspend looks like this to a process: the clock jumps, and its timers do not.
 #[test]
 fn a_node_that_wakes_from_sleep_replaces_its_connections() {
@@ -260,31 +179,116 @@ fn a_schedule_waits_until_a_peer_confirms_a_jump_of_the_clock() {
     until("the article", || node.texts(&node.account).len() == 1);
 }
 
-#[test]
-fn a_copy_that_is_a_year_old_is_renewed_and_keeps_the_later_posts() {
-    let [mut lost, mut bea] = [(); 2].map(|()| owner::node());
-    bea.follow(&lost.account, &lost);
-    catches_up(&bea, &lost, "Before");
-    lost.stop();
-    let mut shell = crate::copies::copy(&lost.shell);
-    lost.start();
-    lost.dial(&bea);
-    catches_up(&bea, &lost, "Between");
-    lost.kill();
-    bea.stop();
-    for one in [&mut shell, &mut bea.shell] {
-        set_clock(one, "+370d");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
+        let mut ada = owner::node();
+        let bea = owner::node();
+        let cy = owner::node();
+        befriend(&ada, &bea);
+        cy.follow(&ada.account, &ada);
+        befriend(&ada, &cy);
+        ada.stop();
+        set_clock(&mut ada.shell, "+1d");
+        send(&ada, &bea.account, "0");
+        ada.post(&["Public, from the future"]);
+        ada.post(&["--audience", "friends", "Encrypted, from the future"]);
+        set_clock(&mut ada.shell, "+0");
+        assert!(
+            ada.shell
+                .run(&["post", "Locked"])
+                .refused(1)
+                .contains("repair --clock")
+        );
+        assert!(
+            ada.shell
+                .run(&["doctor"])
+                .out
+                .contains("ahead of the clock")
+        );
+        ada.shell.run(&["friend", "remove", &cy.account]).ok();
+        let mut sent: Vec<String> = (0..9).map(|number| number.to_string()).collect();
+        sent[1..]
+            .iter()
+            .for_each(|message| send(&ada, &bea.account, message));
+
+        ada.start();
+        ada.dial(&bea);
+        ada.dial(&cy);
+        until("the posts", || {
+            bea.texts(&ada.account) == ["Encrypted, from the future", "Public, from the future"]
+        });
+        until("the messages", || {
+            conversation(&bea, &ada.account, "text") == sent
+        });
+        send(&bea, &ada.account, "An answer");
+        sent.push("An answer".to_owned());
+        until("the answer", || {
+            conversation(&ada, &bea.account, "text") == sent
+        });
+        assert!(!reaches_reader(&ada, &cy, "After the removal"));
+        ada.shell.run(&["verify"]).ok();
     }
-    bea.start();
-    let ada = owner::beside(shell, &bea);
-    assert!(owner::has_banner(&ada, "has expired"));
-    assert!(
+
+    #[test]
+    fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
+        let mut ada = owner::node();
+        let bea = owner::node();
+        befriend(&ada, &bea);
+        let stolen = second_device(&ada);
+        stolen.dial(&bea);
+        catches_up(&stolen, &ada, "First");
+        catches_up(&bea, &stolen, "Second");
+        assert!(reaches_reader(&bea, &stolen, "Before the revocation"));
+        until("the other device's post", || {
+            reads(&ada, &ada.account, "Second")
+        });
+        ada.stop();
+        set_clock(&mut ada.shell, "+30d");
         ada.shell
-            .run(&["post", "Too early"])
-            .refused(1)
-            .contains("device renew")
-    );
-    ada.shell.run(&["device", "renew"]).ok();
-    catches_up(&bea, &ada, "After");
-    assert_eq!(ada.texts(&ada.account), ["After", "Between", "Before"]);
+            .run(&["device", "revoke", &owner::device(&stolen.shell)])
+            .ok();
+        ada.post(&["--audience", "friends", "Third"]);
+        set_clock(&mut ada.shell, "+0");
+        assert_eq!(ada.shell.json(&["repair", "--clock"])["redated"], true);
+        ada.shell.run(&["verify"]).ok();
+        ada.start();
+        ada.dial(&bea);
+        until("the posts", || {
+            bea.texts(&ada.account) == ["Third", "Second", "First"]
+        });
+        assert!(!reaches_reader(&bea, &stolen, "After the revocation"));
+        assert!(reaches_reader(&bea, &ada, "For the owner"));
+    }
+
+    #[test]
+    fn a_copy_that_is_a_year_old_is_renewed_and_keeps_the_later_posts() {
+        let [mut lost, mut bea] = [(); 2].map(|()| owner::node());
+        bea.follow(&lost.account, &lost);
+        catches_up(&bea, &lost, "Before");
+        lost.stop();
+        let mut shell = crate::copies::copy(&lost.shell);
+        lost.start();
+        lost.dial(&bea);
+        catches_up(&bea, &lost, "Between");
+        lost.kill();
+        bea.stop();
+        for one in [&mut shell, &mut bea.shell] {
+            set_clock(one, "+370d");
+        }
+        bea.start();
+        let ada = owner::beside(shell, &bea);
+        assert!(owner::has_banner(&ada, "has expired"));
+        assert!(
+            ada.shell
+                .run(&["post", "Too early"])
+                .refused(1)
+                .contains("device renew")
+        );
+        ada.shell.run(&["device", "renew"]).ok();
+        catches_up(&bea, &ada, "After");
+        assert_eq!(ada.texts(&ada.account), ["After", "Between", "Before"]);
+    }
 }

@@ -100,55 +100,59 @@ fn a_service_takes_its_options_from_the_environment_trusts_only_its_proxy_and_lo
     assert_eq!(from("127.0.0.1"), "");
 }
 
-#[test]
-fn a_visitor_asks_to_join_and_reads_the_operators_answer() {
-    let mirror = club();
-    let [ada, bea] = [(); 2].map(|()| visitor(&mirror.shell, "authority.pem"));
-    let link = operator_link(&mirror, &[]);
-    let origin = link.split("/join").next().unwrap();
-    ada.shell.run(&["invite", "accept", &link]).ok();
-    let id = &choir(&ada);
-    let get = |path: &str| curl(&mirror.shell, &[&format!("{origin}{path}")]);
-    let ask = |form: &str| curl(&mirror.shell, &["-d", form, &format!("{origin}/ask")]);
-    assert!(!get("/").contains("Ask to join") && ask("name=Bea").starts_with("HTTP/1.1 404"));
+mod slow {
+    use super::*;
 
-    ada.shell.run(&["host", "page", "--ask-to-join", "on"]).ok();
-    assert!(get("/").contains("Ask to join") && ask("name=+").starts_with("HTTP/1.1 422"));
-    let form = "name=%3Cb%3EBea%1B%5B2J&message=%3Cscript%3Ealto";
-    let pages = [(); 5].map(|()| between(&ask(form), "location: ", '\r').to_owned());
-    assert!(ask(form).starts_with("HTTP/1.1 429") && get("/").starts_with("HTTP/1.1 200"));
-    assert!(get(&pages[0]).contains("has been sent"));
-    let app = Guest::enter(&ada.app);
-    within(Duration::from_secs(90), "the notice", || {
-        app.page("/").contains("reports or requests are waiting")
-    });
-    let page = app.page("/operator");
-    assert!(
-        page.contains("alto") && !page.contains("<script>alto") && !page.contains("<b><b>"),
-        "{page}"
-    );
-    assert!(!ada.shell.run(&["host", "users"]).ok().contains('\x1b'));
+    #[test]
+    fn a_visitor_asks_to_join_and_reads_the_operators_answer() {
+        let mirror = club();
+        let [ada, bea] = [(); 2].map(|()| visitor(&mirror.shell, "authority.pem"));
+        let link = operator_link(&mirror, &[]);
+        let origin = link.split("/join").next().unwrap();
+        ada.shell.run(&["invite", "accept", &link]).ok();
+        let id = &choir(&ada);
+        let get = |path: &str| curl(&mirror.shell, &[&format!("{origin}{path}")]);
+        let ask = |form: &str| curl(&mirror.shell, &["-d", form, &format!("{origin}/ask")]);
+        assert!(!get("/").contains("Ask to join") && ask("name=Bea").starts_with("HTTP/1.1 404"));
 
-    let users = ada.shell.json(&["host", "users"]);
-    let first = text(&list(&users["requests"])[0]["id"]);
-    ada.shell.run(&["host", "admit", first, "--group", id]).ok();
-    assert_eq!(
-        ada.shell.json(&["host", "decline", "--all"])["requests"],
-        json!([])
-    );
-    let answers = pages.map(|path| get(&path));
-    assert_eq!(
-        answers
+        ada.shell.run(&["host", "page", "--ask-to-join", "on"]).ok();
+        assert!(get("/").contains("Ask to join") && ask("name=+").starts_with("HTTP/1.1 422"));
+        let form = "name=%3Cb%3EBea%1B%5B2J&message=%3Cscript%3Ealto";
+        let pages = [(); 5].map(|()| between(&ask(form), "location: ", '\r').to_owned());
+        assert!(ask(form).starts_with("HTTP/1.1 429") && get("/").starts_with("HTTP/1.1 200"));
+        assert!(get(&pages[0]).contains("has been sent"));
+        let app = Guest::enter(&ada.app);
+        within(Duration::from_secs(90), "the notice", || {
+            app.page("/").contains("reports or requests are waiting")
+        });
+        let page = app.page("/operator");
+        assert!(
+            page.contains("alto") && !page.contains("<script>alto") && !page.contains("<b><b>"),
+            "{page}"
+        );
+        assert!(!ada.shell.run(&["host", "users"]).ok().contains('\x1b'));
+
+        let users = ada.shell.json(&["host", "users"]);
+        let first = text(&list(&users["requests"])[0]["id"]);
+        ada.shell.run(&["host", "admit", first, "--group", id]).ok();
+        assert_eq!(
+            ada.shell.json(&["host", "decline", "--all"])["requests"],
+            json!([])
+        );
+        let answers = pages.map(|path| get(&path));
+        assert_eq!(
+            answers
+                .iter()
+                .filter(|page| page.contains("was declined"))
+                .count(),
+            4
+        );
+        let approved = answers
             .iter()
-            .filter(|page| page.contains("was declined"))
-            .count(),
-        4
-    );
-    let approved = answers
-        .iter()
-        .find(|page| page.contains("was approved"))
-        .unwrap();
-    let link = between(approved, "class=\"button\" href=\"", '"');
-    assert_eq!(open(&bea, "accept", &json!(link))["state"], "accepted");
-    assert_eq!(group(&bea)["name"], "Choir");
+            .find(|page| page.contains("was approved"))
+            .unwrap();
+        let link = between(approved, "class=\"button\" href=\"", '"');
+        assert_eq!(open(&bea, "accept", &json!(link))["state"], "accepted");
+        assert_eq!(group(&bea)["name"], "Choir");
+    }
 }

@@ -197,42 +197,6 @@ fn a_file_that_does_not_fit_is_not_started_and_comes_once_there_is_room() {
 }
 
 #[test]
-fn backup_run_and_unfollow_work_on_a_full_disk() {
-    let author = Node::new();
-    let reader = Shell::new();
-    let file = recording(&author.shell, 8_000_000);
-    author.post(&["A recording", "--media", file.to_str().unwrap()]);
-    reader.run(&["post", "mine"]).ok();
-    reader
-        .run(&["follow", &author.account, "--peer", &author.listen])
-        .ok();
-    let script = format!(
-        "fill() {{ cat /dev/zero >> disk/rest 2>/dev/null || true; }}; \
-         start; await says 'mirror --json' '\"media_files_here\": 1'; \
-         await test -s disk/home/reserve; stop; \
-         fill; says status 'the disk is full'; $OURSPACE backup saved; \
-         fill; start; fill; app | grep -q 'role=\"alert\">[^<]*disk is full'; stop; \
-         fill; $OURSPACE unfollow {}; $OURSPACE post 'There is room again'; $OURSPACE verify",
-        author.account
-    );
-    assert_succeeds(&on_a_disk(&reader, 61_440, &[NODE, &script].concat()));
-    // Also when the reserve is used up.
-    let script = "cat /dev/zero > disk/rest 2>/dev/null || true; $OURSPACE backup again";
-    assert_succeeds(&on_a_disk(&reader, 4_000, script));
-    Shell::empty()
-        .run(&["restore", reader.folder().join("again").to_str().unwrap()])
-        .ok();
-    let restored = Shell::empty();
-    restored
-        .run(&["restore", reader.folder().join("saved").to_str().unwrap()])
-        .ok();
-    assert_eq!(
-        restored.json(&["search", "mine"])[0]["content_text"],
-        "mine"
-    );
-}
-
-#[test]
 fn a_full_backup_folder_is_reported_and_keeps_the_last_backup() {
     let shell = Shell::new();
     shell.run(&["post", "Backed up"]).ok();
@@ -253,24 +217,6 @@ fn a_full_backup_folder_is_reported_and_keeps_the_last_backup() {
 }
 
 #[test]
-fn a_mirror_with_a_full_disk_says_so_to_its_users_and_its_operator() {
-    let mirror = Shell::empty();
-    let user = crate::owner::node();
-    mirror.run(&["init", "--mirror-only"]).ok();
-    let script = format!(
-        r#"user='--home {}'; start; await says 'host pair --json' code;
-        $OURSPACE $user host add "$($OURSPACE host pair --json | grep '"code"' | cut -d'"' -f4)";
-        $OURSPACE $user post before; $OURSPACE $user host wait;
-        dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null || true; $OURSPACE $user post after;
-        await says "$user host --json" '"state": "full"'; says 'host --json' '"full": true';
-        $OURSPACE $user host backup 2>&1 | grep "disk is full";
-        rm disk/rest; await says "$user host --json" '"state": "synced"'; $OURSPACE $user host backup; stop"#,
-        user.shell.home().display()
-    );
-    assert_succeeds(&on_a_disk(&mirror, 20_480, &[NODE, &script].concat()));
-}
-
-#[test]
 fn another_sqlite_program_that_reads_the_store_leaves_a_running_nodes_log() {
     let node = crate::owner::node();
     let script = "import sqlite3; db = sqlite3.connect('store.db'); db.execute('PRAGMA user_version').fetchall(); db.close()";
@@ -282,4 +228,62 @@ fn another_sqlite_program_that_reads_the_store_leaves_a_running_nodes_log() {
             .unwrap(),
     );
     assert!(node.shell.home().join("store.db-wal").exists());
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn backup_run_and_unfollow_work_on_a_full_disk() {
+        let author = Node::new();
+        let reader = Shell::new();
+        let file = recording(&author.shell, 8_000_000);
+        author.post(&["A recording", "--media", file.to_str().unwrap()]);
+        reader.run(&["post", "mine"]).ok();
+        reader
+            .run(&["follow", &author.account, "--peer", &author.listen])
+            .ok();
+        let script = format!(
+            "fill() {{ cat /dev/zero >> disk/rest 2>/dev/null || true; }}; \
+         start; await says 'mirror --json' '\"media_files_here\": 1'; \
+         await test -s disk/home/reserve; stop; \
+         fill; says status 'the disk is full'; $OURSPACE backup saved; \
+         fill; start; fill; app | grep -q 'role=\"alert\">[^<]*disk is full'; stop; \
+         fill; $OURSPACE unfollow {}; $OURSPACE post 'There is room again'; $OURSPACE verify",
+            author.account
+        );
+        assert_succeeds(&on_a_disk(&reader, 61_440, &[NODE, &script].concat()));
+        // Also when the reserve is used up.
+        let script = "cat /dev/zero > disk/rest 2>/dev/null || true; $OURSPACE backup again";
+        assert_succeeds(&on_a_disk(&reader, 4_000, script));
+        Shell::empty()
+            .run(&["restore", reader.folder().join("again").to_str().unwrap()])
+            .ok();
+        let restored = Shell::empty();
+        restored
+            .run(&["restore", reader.folder().join("saved").to_str().unwrap()])
+            .ok();
+        assert_eq!(
+            restored.json(&["search", "mine"])[0]["content_text"],
+            "mine"
+        );
+    }
+
+    #[test]
+    fn a_mirror_with_a_full_disk_says_so_to_its_users_and_its_operator() {
+        let mirror = Shell::empty();
+        let user = crate::owner::node();
+        mirror.run(&["init", "--mirror-only"]).ok();
+        let script = format!(
+            r#"user='--home {}'; start; await says 'host pair --json' code;
+        $OURSPACE $user host add "$($OURSPACE host pair --json | grep '"code"' | cut -d'"' -f4)";
+        $OURSPACE $user post before; $OURSPACE $user host wait;
+        dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null || true; $OURSPACE $user post after;
+        await says "$user host --json" '"state": "full"'; says 'host --json' '"full": true';
+        $OURSPACE $user host backup 2>&1 | grep "disk is full";
+        rm disk/rest; await says "$user host --json" '"state": "synced"'; $OURSPACE $user host backup; stop"#,
+            user.shell.home().display()
+        );
+        assert_succeeds(&on_a_disk(&mirror, 20_480, &[NODE, &script].concat()));
+    }
 }

@@ -210,126 +210,130 @@ fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_t
     assert!(downloaded == fs::read(recording(&stranger, 5 << 20)).unwrap());
 }
 
-#[test]
-fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
-    let mut lab = Lab::new(Weather::FINE).unwrap();
-    // Each reply is a random quarter of the addresses, so a lookup needs all eight nodes.
-    let dht = [(); 8].map(|()| dht_node(lab.host(Nat::Open).unwrap()));
-    let nodes = dht.each_ref().map(MainlineNodes::bootstrap);
-    let [mut ada, junk] = [(); 2].map(|()| shell_on(lab.host(Nat::Open).unwrap(), &dht[0]));
-    ada.run_options
-        .extend(nodes[1..].iter().map(|node| format!("--dht-node={node}")));
-    let ada = seeder(ada);
-    ada.post(&["Among the junk"]);
-    firewall(&junk, &["tcp dport 20000-30000 drop"]);
-    announce_junk(host(&junk), &nodes, &ada, 20_000..20_400);
-    let mut reader = Shell::empty();
-    reader.host = Some(Arc::new(lab.host(Nat::Open).unwrap()));
-    reader.env.push(("OURSPACE_DHT_NODES", nodes.join(",")));
-    assert!(clone(&reader, &ada.account, "clone").contains("Among the junk"));
-    // The DHT lookup puts off addresses that share a host. These come before the seeder.
-    let peer = |port| format!("peer={}:{port}&", host(&junk).address());
-    let peers: String = (20_000..20_300).map(peer).collect();
-    let url = format!(
-        "{}?{peers}peer={}:4012",
-        ada.account,
-        host(&ada.shell).address()
-    );
-    assert!(clone(&reader, &url, "last").contains("Among the junk"));
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
-    let network = TorNetwork::start().unwrap();
-    let dht = dht_node(network.host().unwrap());
-    let shell = || {
-        let shell = shell_on(network.host().unwrap(), &dht);
-        let host = Arc::clone(shell.host.as_ref().unwrap());
-        tor::on(shell, &network, &host)
-    };
-    let mut ada = shell();
-    ada.run_options.push("--tor".to_owned());
-    let ada = seeder(ada);
-    let public = "The first post";
-    ada.post(&[public]);
-    let ip = host(&ada.shell).address();
-    let share = || Guest::enter(&ada.app).send("/network/public", &[("on", "1")]);
-    assert_eq!(host(&ada.shell).within(share).unwrap().status, 303);
-    let site = format!("http://{ip}:7880/");
-    let onion = online(&ada);
-    for (shown, port, target) in [
-        ("from peers (IPFS)", 4011, vec![link(&ada)]),
-        (
-            "from websites",
-            7880,
-            vec![ada.account.clone(), "--at".into(), site],
-        ),
-        (
-            "through Tor",
-            1,
-            vec![ada.account.clone(), "--at".into(), onion],
-        ),
-        ("over GitTorrent", 4012, vec![ada.account.clone()]),
-    ] {
-        let mut reader = shell();
-        only_port(&reader, &ada, port, &[]);
-        reader
-            .run_options
-            .extend((port == 1).then(|| "--tor".to_owned()));
-        let reader = without_tox(reader);
-        let target = target.iter().map(String::as_str);
-        reader
-            .shell
-            .run(&["follow"].into_iter().chain(target).collect::<Vec<_>>())
-            .ok();
-        arrives(&reader, &ada.account, public);
-        post_photo(&ada, shown);
-        if port == 7880 {
-            // A web host cannot push, and is polled every quarter of an hour.
-            reader.shell.run(&["resolve", &ada.account]).ok();
-        }
-        arrives(&reader, &ada.account, shown);
-        soon(shown, || has_media(&reader, &ada.account));
-        let ways = downloaded(&reader);
-        let named = ["(IPFS)", "websites", "Tor<", "Tor,", "GitTorrent"]
-            .iter()
-            .filter(|it| ways.contains(**it));
-        assert!(
-            ways.contains(shown) && named.count() == 1,
-            "{shown}: {ways}"
+    #[test]
+    fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
+        let mut lab = Lab::new(Weather::FINE).unwrap();
+        // Each reply is a random quarter of the addresses, so a lookup needs all eight nodes.
+        let dht = [(); 8].map(|()| dht_node(lab.host(Nat::Open).unwrap()));
+        let nodes = dht.each_ref().map(MainlineNodes::bootstrap);
+        let [mut ada, junk] = [(); 2].map(|()| shell_on(lab.host(Nat::Open).unwrap(), &dht[0]));
+        ada.run_options
+            .extend(nodes[1..].iter().map(|node| format!("--dht-node={node}")));
+        let ada = seeder(ada);
+        ada.post(&["Among the junk"]);
+        firewall(&junk, &["tcp dport 20000-30000 drop"]);
+        announce_junk(host(&junk), &nodes, &ada, 20_000..20_400);
+        let mut reader = Shell::empty();
+        reader.host = Some(Arc::new(lab.host(Nat::Open).unwrap()));
+        reader.env.push(("OURSPACE_DHT_NODES", nodes.join(",")));
+        assert!(clone(&reader, &ada.account, "clone").contains("Among the junk"));
+        // The DHT lookup puts off addresses that share a host. These come before the seeder.
+        let peer = |port| format!("peer={}:{port}&", host(&junk).address());
+        let peers: String = (20_000..20_300).map(peer).collect();
+        let url = format!(
+            "{}?{peers}peer={}:4012",
+            ada.account,
+            host(&ada.shell).address()
         );
+        assert!(clone(&reader, &url, "last").contains("Among the junk"));
     }
-}
 
-#[test]
-fn a_transport_that_dies_halfway_through_a_large_file_hands_over() {
-    const SIZE: u64 = 200_000_000;
-    let mut lab = Lab::new(Weather::FINE).unwrap();
-    let dht = dht_node(lab.host(Nat::Open).unwrap());
-    let ada = seeder(shell_on(lab.host(Nat::Open).unwrap(), &dht));
-    ada.post(&[
-        "Large",
-        "--media",
-        recording(&ada.shell, SIZE as usize).to_str().unwrap(),
-    ]);
-    for dying in [4011, 4012] {
-        let reader = shell_on(lab.host(Nat::Open).unwrap(), &dht);
-        let dies = format!("th sport {dying} quota over {} bytes drop", SIZE / 2);
-        only_port(&reader, &ada, dying, &[&dies]);
-        let reader = without_tox(reader);
-        let bytes = || host(&reader.shell).bytes().unwrap();
-        reader.shell.run(&["follow", &ada.account]).ok();
-        soon("half of the file", || bytes() > SIZE / 2);
-        firewall(&reader.shell, &[&format!("th sport {dying} drop")]);
-        reader.shell.run(&["peers", "--dial", &ada.listen]).ok();
-        within(Duration::from_secs(120), "the rest", || {
-            has_media(&reader, &ada.account)
-        });
-        let ways = downloaded(&reader);
-        assert!(
-            ways.contains("MB from peers") && ways.contains("MB over GitTorrent"),
-            "{ways}"
-        );
-        assert!(bytes() < SIZE * 14 / 10, "{} bytes: {ways}", bytes());
+    #[test]
+    fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
+        let network = TorNetwork::start().unwrap();
+        let dht = dht_node(network.host().unwrap());
+        let shell = || {
+            let shell = shell_on(network.host().unwrap(), &dht);
+            let host = Arc::clone(shell.host.as_ref().unwrap());
+            tor::on(shell, &network, &host)
+        };
+        let mut ada = shell();
+        ada.run_options.push("--tor".to_owned());
+        let ada = seeder(ada);
+        let public = "The first post";
+        ada.post(&[public]);
+        let ip = host(&ada.shell).address();
+        let share = || Guest::enter(&ada.app).send("/network/public", &[("on", "1")]);
+        assert_eq!(host(&ada.shell).within(share).unwrap().status, 303);
+        let site = format!("http://{ip}:7880/");
+        let onion = online(&ada);
+        for (shown, port, target) in [
+            ("from peers (IPFS)", 4011, vec![link(&ada)]),
+            (
+                "from websites",
+                7880,
+                vec![ada.account.clone(), "--at".into(), site],
+            ),
+            (
+                "through Tor",
+                1,
+                vec![ada.account.clone(), "--at".into(), onion],
+            ),
+            ("over GitTorrent", 4012, vec![ada.account.clone()]),
+        ] {
+            let mut reader = shell();
+            only_port(&reader, &ada, port, &[]);
+            reader
+                .run_options
+                .extend((port == 1).then(|| "--tor".to_owned()));
+            let reader = without_tox(reader);
+            let target = target.iter().map(String::as_str);
+            reader
+                .shell
+                .run(&["follow"].into_iter().chain(target).collect::<Vec<_>>())
+                .ok();
+            arrives(&reader, &ada.account, public);
+            post_photo(&ada, shown);
+            if port == 7880 {
+                // A web host cannot push, and is polled every quarter of an hour.
+                reader.shell.run(&["resolve", &ada.account]).ok();
+            }
+            arrives(&reader, &ada.account, shown);
+            soon(shown, || has_media(&reader, &ada.account));
+            let ways = downloaded(&reader);
+            let named = ["(IPFS)", "websites", "Tor<", "Tor,", "GitTorrent"]
+                .iter()
+                .filter(|it| ways.contains(**it));
+            assert!(
+                ways.contains(shown) && named.count() == 1,
+                "{shown}: {ways}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_transport_that_dies_halfway_through_a_large_file_hands_over() {
+        const SIZE: u64 = 200_000_000;
+        let mut lab = Lab::new(Weather::FINE).unwrap();
+        let dht = dht_node(lab.host(Nat::Open).unwrap());
+        let ada = seeder(shell_on(lab.host(Nat::Open).unwrap(), &dht));
+        ada.post(&[
+            "Large",
+            "--media",
+            recording(&ada.shell, SIZE as usize).to_str().unwrap(),
+        ]);
+        for dying in [4011, 4012] {
+            let reader = shell_on(lab.host(Nat::Open).unwrap(), &dht);
+            let dies = format!("th sport {dying} quota over {} bytes drop", SIZE / 2);
+            only_port(&reader, &ada, dying, &[&dies]);
+            let reader = without_tox(reader);
+            let bytes = || host(&reader.shell).bytes().unwrap();
+            reader.shell.run(&["follow", &ada.account]).ok();
+            soon("half of the file", || bytes() > SIZE / 2);
+            firewall(&reader.shell, &[&format!("th sport {dying} drop")]);
+            reader.shell.run(&["peers", "--dial", &ada.listen]).ok();
+            within(Duration::from_secs(120), "the rest", || {
+                has_media(&reader, &ada.account)
+            });
+            let ways = downloaded(&reader);
+            assert!(
+                ways.contains("MB from peers") && ways.contains("MB over GitTorrent"),
+                "{ways}"
+            );
+            assert!(bytes() < SIZE * 14 / 10, "{} bytes: {ways}", bytes());
+        }
     }
 }

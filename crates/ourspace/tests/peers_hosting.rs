@@ -21,21 +21,6 @@ use crate::{
 };
 
 #[test]
-fn a_browser_pairs_with_a_mirror_and_can_install_the_app() {
-    let mirror = mirror();
-    let user = node();
-    let job = json!({
-        "modules": peers().join("node/node_modules"),
-        "mirror": mirror.app,
-        "user": user.app,
-        "folder": user.shell.folder(),
-        "shots": std::env::var("OURSPACE_SHOTS").ok(),
-    });
-    let report = browse(include_str!("peers/hosting.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
-}
-
-#[test]
 fn a_mirror_relays_for_a_user_behind_a_symmetric_nat() {
     let mut net = Internet::start(0, &[]).unwrap();
     let mut shell = Shell::empty();
@@ -210,69 +195,6 @@ fn a_user_behind_the_firewall_befriends_an_outsider_who_is_never_online_with_her
 }
 
 #[test]
-fn kubo_fetches_a_feed_over_the_websocket_and_a_websites_url_leads_to_its_account() {
-    let mut club = Club::start();
-    let mut ada = club.user("ada");
-    ada.post(&["Hello"]);
-    close_laptop(&mut ada);
-    let mut kubo = PublicKubo::client(club.office()).unwrap();
-    kubo.peer_with(
-        club.mirror.listen.rsplit('/').next().unwrap(),
-        "/dns/club.lab/tcp/443/tls/ws",
-        &club.mirror.shell.folder().join("authority.pem"),
-    )
-    .unwrap();
-    let copy = ada.shell.folder().join("copy");
-    kubo.fetch(text(&ada.shell.json(&["status"])["root"]), &copy)
-        .unwrap();
-    assert!(
-        std::fs::read_to_string(copy.join("feed.xml"))
-            .unwrap()
-            .contains("Hello")
-    );
-
-    for url in [
-        "https://club.lab/@ada/",
-        &format!("https://club.lab/@ada/follow/#ourspace:{}", ada.account),
-    ] {
-        let reader = club.node(Club::office);
-        reader.shell.run(&["follow", url]).ok();
-        until(url, || reads(&reader, &ada.account, "Hello"));
-    }
-}
-
-#[test]
-fn two_users_behind_the_firewall_hold_a_group_chat_without_being_online_together() {
-    let mut club = Club::start();
-    let mut ada = club.user("ada");
-    let group = text(&chat(&ada, &["create", "Choir"])["id"]).to_owned();
-    let invitation = ada.shell.json(&["invite", "create", "--group", "Choir"]);
-    close_laptop(&mut ada);
-    let mut bea = club.user("bea");
-    bea.shell
-        .run(&["invite", "accept", text(&invitation["link"])])
-        .ok();
-    close_laptop(&mut bea);
-    ada.start();
-    until("the request", || {
-        crate::chats::group(&ada).to_string().contains(&bea.account)
-    });
-    send(&ada, &group, "Welcome");
-    close_laptop(&mut ada);
-    bea.start();
-    until("the group", || {
-        crate::chats::group(&bea)["state"] == "joined"
-    });
-    until("the message", || {
-        crate::tox::conversation(&bea, &group, "text").contains(&"Welcome".to_owned())
-    });
-    send(&bea, &group, "Thanks");
-    close_laptop(&mut bea);
-    ada.start();
-    until("the answer", || last(&ada, &group)["text"] == "Thanks");
-}
-
-#[test]
 fn a_mirror_refuses_a_push_endpoint_on_its_own_loopback() {
     let mut club = Club::start();
     let [mut ada, bea] = [(); 2].map(|()| club.node(Club::host));
@@ -307,4 +229,86 @@ fn a_mirror_refuses_a_push_endpoint_on_its_own_loopback() {
     until("the refusal", || problem().is_string());
     assert!(text(&problem()).contains("private"), "{}", problem());
     service.stays_silent();
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_browser_pairs_with_a_mirror_and_can_install_the_app() {
+        let mirror = mirror();
+        let user = node();
+        let job = json!({
+            "modules": peers().join("node/node_modules"),
+            "mirror": mirror.app,
+            "user": user.app,
+            "folder": user.shell.folder(),
+            "shots": std::env::var("OURSPACE_SHOTS").ok(),
+        });
+        let report = browse(include_str!("peers/hosting.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+    }
+
+    #[test]
+    fn kubo_fetches_a_feed_over_the_websocket_and_a_websites_url_leads_to_its_account() {
+        let mut club = Club::start();
+        let mut ada = club.user("ada");
+        ada.post(&["Hello"]);
+        close_laptop(&mut ada);
+        let mut kubo = PublicKubo::client(club.office()).unwrap();
+        kubo.peer_with(
+            club.mirror.listen.rsplit('/').next().unwrap(),
+            "/dns/club.lab/tcp/443/tls/ws",
+            &club.mirror.shell.folder().join("authority.pem"),
+        )
+        .unwrap();
+        let copy = ada.shell.folder().join("copy");
+        kubo.fetch(text(&ada.shell.json(&["status"])["root"]), &copy)
+            .unwrap();
+        assert!(
+            std::fs::read_to_string(copy.join("feed.xml"))
+                .unwrap()
+                .contains("Hello")
+        );
+
+        for url in [
+            "https://club.lab/@ada/",
+            &format!("https://club.lab/@ada/follow/#ourspace:{}", ada.account),
+        ] {
+            let reader = club.node(Club::office);
+            reader.shell.run(&["follow", url]).ok();
+            until(url, || reads(&reader, &ada.account, "Hello"));
+        }
+    }
+
+    #[test]
+    fn two_users_behind_the_firewall_hold_a_group_chat_without_being_online_together() {
+        let mut club = Club::start();
+        let mut ada = club.user("ada");
+        let group = text(&chat(&ada, &["create", "Choir"])["id"]).to_owned();
+        let invitation = ada.shell.json(&["invite", "create", "--group", "Choir"]);
+        close_laptop(&mut ada);
+        let mut bea = club.user("bea");
+        bea.shell
+            .run(&["invite", "accept", text(&invitation["link"])])
+            .ok();
+        close_laptop(&mut bea);
+        ada.start();
+        until("the request", || {
+            crate::chats::group(&ada).to_string().contains(&bea.account)
+        });
+        send(&ada, &group, "Welcome");
+        close_laptop(&mut ada);
+        bea.start();
+        until("the group", || {
+            crate::chats::group(&bea)["state"] == "joined"
+        });
+        until("the message", || {
+            crate::tox::conversation(&bea, &group, "text").contains(&"Welcome".to_owned())
+        });
+        send(&bea, &group, "Thanks");
+        close_laptop(&mut bea);
+        ada.start();
+        until("the answer", || last(&ada, &group)["text"] == "Thanks");
+    }
 }

@@ -199,51 +199,6 @@ fn urls_from_the_address_bar_name_the_account_and_its_article() {
 }
 
 #[test]
-fn a_move_keeps_the_handle_the_theme_the_waiting_reply_and_old_links() {
-    let [old, new] = [(); 2].map(|()| club());
-    let (mut ada, site) = member(&old, "Ada");
-    let (mut bea, _) = member(&old, "Bea");
-    ada.shell.run(&["website", "--theme", "minimal"]).ok();
-    let post = ada.post(&["Hello"]);
-    close_laptop(&mut ada);
-    bea.shell
-        .run(&["reply", &format!("ourspace:{}/{post}", ada.account), "Hi"])
-        .ok();
-    close_laptop(&mut bea);
-    ada.start();
-    ada.shell.run(&["host", "move", &code(&new.shell)]).ok();
-    let response = || curl(&old.shell, &[&format!("{site}posts/{post}/")]);
-    within(Duration::from_mins(3), "the move", || {
-        response().contains("location: ")
-    });
-    let page = curl(&new.shell, &[between(&response(), "location: ", '\r')]);
-    assert!(
-        ["Hello", "class=\"minimal\"", "/@ada/"]
-            .iter()
-            .all(|text| page.contains(text)),
-        "{page}"
-    );
-    assert_eq!(ada.answers(&post), ["Hi"]);
-    assert_eq!(
-        ada.shell.json(&["host"])["hosts"].as_array().unwrap().len(),
-        1
-    );
-}
-
-#[test]
-fn a_replaced_certificate_is_served_without_a_restart() {
-    let club = club();
-    let renewed = certified("localhost");
-    let origin = https(&club)["origin"].clone();
-    let is_served = || curl(&renewed, &[text(&origin)]).contains(" 200 ");
-    assert!(!is_served());
-    for file in ["cert.pem", "key.pem"] {
-        fs::copy(renewed.folder().join(file), club.shell.folder().join(file)).unwrap();
-    }
-    within(Duration::from_secs(90), "the new certificate", is_served);
-}
-
-#[test]
 fn wrong_options_fail_the_start() {
     let shell = certified("localhost");
     let fails = |more: &str, cause| {
@@ -342,18 +297,6 @@ fn pebble_issues_and_renews_a_certificate_that_outlasts_a_restart() {
 }
 
 #[test]
-fn a_name_that_leads_elsewhere_is_reported() {
-    let port = free_port();
-    let mirror = acme_mirror(port);
-    let _authority = pebble(&mirror.shell, port, port, &[]);
-    until("the refusal", || {
-        finding(&mirror.shell, "certificate")
-            .1
-            .contains("Check that the name points to this computer")
-    });
-}
-
-#[test]
 fn a_rate_limiting_authority_is_reported_and_users_are_still_served() {
     let port = free_port();
     let mirror = acme_mirror(port);
@@ -376,31 +319,6 @@ fn a_rate_limiting_authority_is_reported_and_users_are_still_served() {
         message.contains("rate limit was reached") && message.contains("example.org/unpause")
     });
     close_laptop(&mut crate::hosting::user_of(&mirror));
-}
-
-#[test]
-fn a_certificate_is_renewed_early_when_its_authority_says_so() {
-    let script = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/tests/peers/impatient-authority.mjs"
-    );
-    let port = free_port();
-    let mut mirror = acme_mirror(port);
-    let _authority = Server(
-        Command::new("node")
-            .args([script, &port.to_string()])
-            .current_dir(mirror.shell.folder())
-            .spawn()
-            .unwrap(),
-    );
-    until("the certificate", || https(&mirror)["expires"].is_string());
-    let first = https(&mirror)["expires"].clone();
-    mirror.kill();
-    mirror.start();
-    until("its renewal", || {
-        https(&mirror)["expires"].as_str() > first.as_str()
-    });
-    assert!(mirror.shell.folder().join("replaced").exists());
 }
 
 #[test]
@@ -450,25 +368,111 @@ fn pages_and_websockets_pass_through_caddy() {
     });
 }
 
-#[test]
-fn chromium_and_firefox_open_links_and_verify_an_archived_post() {
-    let club = club();
-    let (ada, site) = member(&club, "Ada");
-    // Enough to shard the directory of posts.
-    let items = (0..5_000).map(|n| json!({ "id": n.to_string(), "content_text": format!("Old {n}"), "date_published": jiff::Timestamp::from_second(1_600_000_000 + n * 3_600).unwrap().to_string() }));
-    let feed = json!({ "version": "https://jsonfeed.org/version/1.1", "title": "Old", "items": Vec::from_iter(items) });
-    fs::write(ada.shell.folder().join("old.json"), feed.to_string()).unwrap();
-    ada.shell.run(&["import", "old.json", "--yes"]).ok();
-    ada.shell.run(&["host", "wait"]).ok();
-    let post = ada.shell.json(&["search", "1234"])[0]["id"].clone();
-    let job = json!({
-        "modules": peers().join("node/node_modules"),
-        "post": format!("{site}posts/{}/", text(&post).rsplit('/').next().unwrap()),
-        "invitation": ada.shell.json(&["invite", "create"])["link"],
-        "ada": ada.app,
-        "mirror": club.app,
-        "shots": std::env::var("OURSPACE_SHOTS").ok(),
-    });
-    let report = browse(include_str!("peers/club.mjs"), &job);
-    assert_eq!(report["complaints"], json!([]), "{report:#}");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_move_keeps_the_handle_the_theme_the_waiting_reply_and_old_links() {
+        let [old, new] = [(); 2].map(|()| club());
+        let (mut ada, site) = member(&old, "Ada");
+        let (mut bea, _) = member(&old, "Bea");
+        ada.shell.run(&["website", "--theme", "minimal"]).ok();
+        let post = ada.post(&["Hello"]);
+        close_laptop(&mut ada);
+        bea.shell
+            .run(&["reply", &format!("ourspace:{}/{post}", ada.account), "Hi"])
+            .ok();
+        close_laptop(&mut bea);
+        ada.start();
+        ada.shell.run(&["host", "move", &code(&new.shell)]).ok();
+        let response = || curl(&old.shell, &[&format!("{site}posts/{post}/")]);
+        within(Duration::from_mins(3), "the move", || {
+            response().contains("location: ")
+        });
+        let page = curl(&new.shell, &[between(&response(), "location: ", '\r')]);
+        assert!(
+            ["Hello", "class=\"minimal\"", "/@ada/"]
+                .iter()
+                .all(|text| page.contains(text)),
+            "{page}"
+        );
+        assert_eq!(ada.answers(&post), ["Hi"]);
+        assert_eq!(
+            ada.shell.json(&["host"])["hosts"].as_array().unwrap().len(),
+            1
+        );
+    }
+
+    #[test]
+    fn a_replaced_certificate_is_served_without_a_restart() {
+        let club = club();
+        let renewed = certified("localhost");
+        let origin = https(&club)["origin"].clone();
+        let is_served = || curl(&renewed, &[text(&origin)]).contains(" 200 ");
+        assert!(!is_served());
+        for file in ["cert.pem", "key.pem"] {
+            fs::copy(renewed.folder().join(file), club.shell.folder().join(file)).unwrap();
+        }
+        within(Duration::from_secs(90), "the new certificate", is_served);
+    }
+
+    #[test]
+    fn a_name_that_leads_elsewhere_is_reported() {
+        let port = free_port();
+        let mirror = acme_mirror(port);
+        let _authority = pebble(&mirror.shell, port, port, &[]);
+        until("the refusal", || {
+            finding(&mirror.shell, "certificate")
+                .1
+                .contains("Check that the name points to this computer")
+        });
+    }
+
+    #[test]
+    fn a_certificate_is_renewed_early_when_its_authority_says_so() {
+        let script = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/tests/peers/impatient-authority.mjs"
+        );
+        let port = free_port();
+        let mut mirror = acme_mirror(port);
+        let _authority = Server(
+            Command::new("node")
+                .args([script, &port.to_string()])
+                .current_dir(mirror.shell.folder())
+                .spawn()
+                .unwrap(),
+        );
+        until("the certificate", || https(&mirror)["expires"].is_string());
+        let first = https(&mirror)["expires"].clone();
+        mirror.kill();
+        mirror.start();
+        until("its renewal", || {
+            https(&mirror)["expires"].as_str() > first.as_str()
+        });
+        assert!(mirror.shell.folder().join("replaced").exists());
+    }
+
+    #[test]
+    fn chromium_and_firefox_open_links_and_verify_an_archived_post() {
+        let club = club();
+        let (ada, site) = member(&club, "Ada");
+        // Enough to shard the directory of posts.
+        let items = (0..5_000).map(|n| json!({ "id": n.to_string(), "content_text": format!("Old {n}"), "date_published": jiff::Timestamp::from_second(1_600_000_000 + n * 3_600).unwrap().to_string() }));
+        let feed = json!({ "version": "https://jsonfeed.org/version/1.1", "title": "Old", "items": Vec::from_iter(items) });
+        fs::write(ada.shell.folder().join("old.json"), feed.to_string()).unwrap();
+        ada.shell.run(&["import", "old.json", "--yes"]).ok();
+        ada.shell.run(&["host", "wait"]).ok();
+        let post = ada.shell.json(&["search", "1234"])[0]["id"].clone();
+        let job = json!({
+            "modules": peers().join("node/node_modules"),
+            "post": format!("{site}posts/{}/", text(&post).rsplit('/').next().unwrap()),
+            "invitation": ada.shell.json(&["invite", "create"])["link"],
+            "ada": ada.app,
+            "mirror": club.app,
+            "shots": std::env::var("OURSPACE_SHOTS").ok(),
+        });
+        let report = browse(include_str!("peers/club.mjs"), &job);
+        assert_eq!(report["complaints"], json!([]), "{report:#}");
+    }
 }

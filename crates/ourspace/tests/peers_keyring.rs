@@ -105,103 +105,6 @@ fn a_new_account_is_encrypted_and_a_lost_keyring_costs_one_prompt() {
     assert_opens(&stolen, None);
 }
 
-#[test]
-fn a_wrong_locked_or_hanging_keyring_is_named_and_loses_nothing() {
-    let keyring = Keyring::start().unwrap();
-    let shell = encrypted(&keyring);
-    let header: Value =
-        serde_json::from_slice(&fs::read(shell.home().join("keys/storage.json")).unwrap()).unwrap();
-    let store = format!(
-        "secret-tool store --label=wrong service ourspace username {}",
-        text(&header["id"])
-    );
-    keyring.run(&store, &"0".repeat(64)).unwrap();
-    assert_locked(&shell, "does not have the key");
-    assert_opens(&shell, Some(PASSWORD));
-    assert_opens(&shell, None);
-
-    let mut node = Node::of(shell);
-    keyring.lock().unwrap();
-    assert_opens(&node.shell, None);
-    node.kill();
-    assert_locked(&node.shell, "is locked");
-    assert_opens(&node.shell, Some(PASSWORD));
-    keyring.freeze().unwrap();
-    assert_locked(&node.shell, "does not answer");
-    for name in ["keys/storage.json", "keys/storage-copy.json"] {
-        fs::remove_file(node.shell.home().join(name)).unwrap();
-    }
-    assert!(
-        node.shell
-            .run(&["repair"])
-            .refused(1)
-            .contains("storage.json is missing")
-    );
-}
-
-#[test]
-fn without_a_keyring_the_current_password_or_the_phrase_opens_it() {
-    let (phrases, shell) = Phrases::create();
-    write_secrets(&shell);
-    assert!(
-        shell
-            .run(&["doctor"])
-            .out
-            .contains("not encrypted, and no system keyring")
-    );
-    let mut prompt = terminal(&shell, &["vault", "off"]);
-    prompt.exp_string("Account password: ").unwrap();
-    prompt.send_line("a guess").unwrap();
-    prompt.exp_eof().unwrap();
-    assert_eq!(shell.json(&["vault"])["state"], "on");
-
-    let linked = shell.link_device();
-    write_secrets(&linked);
-    assert!(
-        run_with(&linked, Some("1234"), &["encryption", "on"])
-            .refused(1)
-            .contains("too easy")
-    );
-    run_with(&shell, Some("a guess"), &["encryption", "on"]).refused(1);
-    for one in [&shell, &linked] {
-        assert_ne!(leaks(one), "");
-        one.run(&["encryption", "on"]).ok();
-        assert_eq!(leaks(one), "");
-        assert_locked(one, "OURSPACE_PASSWORD");
-        assert_opens(one, Some(PASSWORD));
-        assert_opens(one, Some(&phrases.recovery));
-        read(one, Some(&phrases.successor)).refused(1);
-    }
-    let new = "seven unrelated words";
-    for one in [&shell, &linked] {
-        fs::write(one.folder().join("new"), new).unwrap();
-        one.run(&["password", "--new-password-file", "new"]).ok();
-        read(one, Some(PASSWORD)).refused(1);
-        run_with(one, None, &["encryption", "off", "--password-file", "new"]).ok();
-        assert_opens(one, None);
-    }
-}
-
-#[test]
-fn an_unencrypted_copy_that_is_put_back_is_encrypted_again_even_behind_a_symlink() {
-    let shell = Shell::new();
-    write_secrets(&shell);
-    let old = copy(&shell);
-    shell.run(&["encryption", "on"]).ok();
-    fs::copy(
-        old.home().join("keys/device.json"),
-        shell.home().join("keys/device.json"),
-    )
-    .unwrap();
-    fs::remove_file(shell.home().join("store.db")).unwrap();
-    std::os::unix::fs::symlink(old.home().join("store.db"), shell.home().join("store.db")).unwrap();
-    assert_eq!(shell.json(&["encryption"])["on"], false);
-    let node = Node::of(shell);
-    assert_eq!(leaks(&node.shell), "");
-    assert!(!leaks(&old).contains("store.db"));
-    assert_opens(&node.shell, None);
-}
-
 /// Kills a conversion at each sync in turn, and returns how many there are.
 fn kill_at_every_sync(shell: &Shell, switch: &str, back: &str) -> usize {
     let interrupt = |nth: &usize| {
@@ -238,59 +141,6 @@ fn kill_at_every_sync(shell: &Shell, switch: &str, back: &str) -> usize {
         !status.success()
     };
     (1..100).take_while(interrupt).count()
-}
-
-#[test]
-fn kill_9_during_a_conversion_loses_nothing() {
-    let keyring = Keyring::start().unwrap();
-    let mut node = Node::of(encrypted(&keyring));
-    node.kill();
-    let shell = &node.shell;
-    assert!((15..99).contains(&kill_at_every_sync(shell, "off", "on")));
-    shell.run(&["encryption", "off"]).ok();
-    assert!((15..99).contains(&kill_at_every_sync(shell, "on", "off")));
-    shell.run(&["verify"]).ok();
-}
-
-#[test]
-fn a_conversion_refuses_readers_and_wipes_old_files_but_not_hard_links() {
-    let shell = Shell::new();
-    write_secrets(&shell);
-    let reader = ourspace_node::Home::open_reader(&shell.home()).unwrap();
-    assert!(
-        shell
-            .run(&["encryption", "on"])
-            .refused(1)
-            .contains("in use")
-    );
-    drop(reader);
-    assert_opens(&shell, None);
-    let link = shell.folder().join("snapshot.db");
-    fs::hard_link(shell.home().join("store.db"), &link).unwrap();
-    let key = fs::File::open(shell.home().join("keys/device.json")).unwrap();
-    shell.run(&["encryption", "on"]).ok();
-    assert!(fs::read(link).unwrap().starts_with(b"SQLite format"));
-    assert_eq!(std::io::read_to_string(key).unwrap().trim_matches('\0'), "");
-}
-
-#[test]
-fn backups_and_repairs_stay_encrypted() {
-    let keyring = Keyring::start().unwrap();
-    let other = Keyring::start().unwrap();
-    let shell = encrypted(&keyring);
-    let file = shell.folder().join("a.backup");
-    shell.run(&["backup", file.to_str().unwrap()]).ok();
-    let mut restored = Shell::empty();
-    restored.env = other.env();
-    restored.run(&["restore", file.to_str().unwrap()]).ok();
-    assert_opens(&restored, None);
-    for (one, page) in [(&shell, 0), (&restored, 0), (&shell, 1), (&restored, 9)] {
-        one.run(&["post", "More"]).ok();
-        overwrite(&one.home().join("store.db"), page * 4096, 4096);
-        assert_ne!(one.json(&["repair"])["database"], "intact", "{page}");
-        assert_opens(one, None);
-        assert_eq!(leaks(one), "");
-    }
 }
 
 /// Stops a node that `open` has started.
@@ -386,24 +236,180 @@ fn the_app_offers_encryption_restarts_for_it_and_asks_for_the_password() {
     assert_eq!(api.json("GET /api/v1/encryption", "", "")["on"], false);
 }
 
-#[test]
-fn the_homes_of_all_releases_are_whole_after_encryption() {
-    let keyring = Keyring::start().unwrap();
-    crate::compat_release::check_encrypted_homes(&keyring.env());
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn keepassxc_asks_the_user_and_no_password_is_needed() {
-    let keyring = Keyring::keepassxc().unwrap();
-    let shell = encrypted(&keyring);
-    let state = shell.json(&["encryption"]);
-    assert!(state["on"] == true && state["keyring"] == true, "{state}");
-    let answered = |key| {
-        std::thread::scope(|scope| {
-            scope.spawn(|| keyring.answer(key).unwrap());
-            read(&shell, None)
-        })
-    };
-    assert!(answered("Escape").refused(1).contains("is locked"));
-    assert!(answered("Return").ok().contains(SECRET));
+    #[test]
+    fn a_wrong_locked_or_hanging_keyring_is_named_and_loses_nothing() {
+        let keyring = Keyring::start().unwrap();
+        let shell = encrypted(&keyring);
+        let header: Value =
+            serde_json::from_slice(&fs::read(shell.home().join("keys/storage.json")).unwrap())
+                .unwrap();
+        let store = format!(
+            "secret-tool store --label=wrong service ourspace username {}",
+            text(&header["id"])
+        );
+        keyring.run(&store, &"0".repeat(64)).unwrap();
+        assert_locked(&shell, "does not have the key");
+        assert_opens(&shell, Some(PASSWORD));
+        assert_opens(&shell, None);
+
+        let mut node = Node::of(shell);
+        keyring.lock().unwrap();
+        assert_opens(&node.shell, None);
+        node.kill();
+        assert_locked(&node.shell, "is locked");
+        assert_opens(&node.shell, Some(PASSWORD));
+        keyring.freeze().unwrap();
+        assert_locked(&node.shell, "does not answer");
+        for name in ["keys/storage.json", "keys/storage-copy.json"] {
+            fs::remove_file(node.shell.home().join(name)).unwrap();
+        }
+        assert!(
+            node.shell
+                .run(&["repair"])
+                .refused(1)
+                .contains("storage.json is missing")
+        );
+    }
+
+    #[test]
+    fn without_a_keyring_the_current_password_or_the_phrase_opens_it() {
+        let (phrases, shell) = Phrases::create();
+        write_secrets(&shell);
+        assert!(
+            shell
+                .run(&["doctor"])
+                .out
+                .contains("not encrypted, and no system keyring")
+        );
+        let mut prompt = terminal(&shell, &["vault", "off"]);
+        prompt.exp_string("Account password: ").unwrap();
+        prompt.send_line("a guess").unwrap();
+        prompt.exp_eof().unwrap();
+        assert_eq!(shell.json(&["vault"])["state"], "on");
+
+        let linked = shell.link_device();
+        write_secrets(&linked);
+        assert!(
+            run_with(&linked, Some("1234"), &["encryption", "on"])
+                .refused(1)
+                .contains("too easy")
+        );
+        run_with(&shell, Some("a guess"), &["encryption", "on"]).refused(1);
+        for one in [&shell, &linked] {
+            assert_ne!(leaks(one), "");
+            one.run(&["encryption", "on"]).ok();
+            assert_eq!(leaks(one), "");
+            assert_locked(one, "OURSPACE_PASSWORD");
+            assert_opens(one, Some(PASSWORD));
+            assert_opens(one, Some(&phrases.recovery));
+            read(one, Some(&phrases.successor)).refused(1);
+        }
+        let new = "seven unrelated words";
+        for one in [&shell, &linked] {
+            fs::write(one.folder().join("new"), new).unwrap();
+            one.run(&["password", "--new-password-file", "new"]).ok();
+            read(one, Some(PASSWORD)).refused(1);
+            run_with(one, None, &["encryption", "off", "--password-file", "new"]).ok();
+            assert_opens(one, None);
+        }
+    }
+
+    #[test]
+    fn an_unencrypted_copy_that_is_put_back_is_encrypted_again_even_behind_a_symlink() {
+        let shell = Shell::new();
+        write_secrets(&shell);
+        let old = copy(&shell);
+        shell.run(&["encryption", "on"]).ok();
+        fs::copy(
+            old.home().join("keys/device.json"),
+            shell.home().join("keys/device.json"),
+        )
+        .unwrap();
+        fs::remove_file(shell.home().join("store.db")).unwrap();
+        std::os::unix::fs::symlink(old.home().join("store.db"), shell.home().join("store.db"))
+            .unwrap();
+        assert_eq!(shell.json(&["encryption"])["on"], false);
+        let node = Node::of(shell);
+        assert_eq!(leaks(&node.shell), "");
+        assert!(!leaks(&old).contains("store.db"));
+        assert_opens(&node.shell, None);
+    }
+
+    #[test]
+    fn kill_9_during_a_conversion_loses_nothing() {
+        let keyring = Keyring::start().unwrap();
+        let mut node = Node::of(encrypted(&keyring));
+        node.kill();
+        let shell = &node.shell;
+        assert!((15..99).contains(&kill_at_every_sync(shell, "off", "on")));
+        shell.run(&["encryption", "off"]).ok();
+        assert!((15..99).contains(&kill_at_every_sync(shell, "on", "off")));
+        shell.run(&["verify"]).ok();
+    }
+
+    #[test]
+    fn a_conversion_refuses_readers_and_wipes_old_files_but_not_hard_links() {
+        let shell = Shell::new();
+        write_secrets(&shell);
+        let reader = ourspace_node::Home::open_reader(&shell.home()).unwrap();
+        assert!(
+            shell
+                .run(&["encryption", "on"])
+                .refused(1)
+                .contains("in use")
+        );
+        drop(reader);
+        assert_opens(&shell, None);
+        let link = shell.folder().join("snapshot.db");
+        fs::hard_link(shell.home().join("store.db"), &link).unwrap();
+        let key = fs::File::open(shell.home().join("keys/device.json")).unwrap();
+        shell.run(&["encryption", "on"]).ok();
+        assert!(fs::read(link).unwrap().starts_with(b"SQLite format"));
+        assert_eq!(std::io::read_to_string(key).unwrap().trim_matches('\0'), "");
+    }
+
+    #[test]
+    fn backups_and_repairs_stay_encrypted() {
+        let keyring = Keyring::start().unwrap();
+        let other = Keyring::start().unwrap();
+        let shell = encrypted(&keyring);
+        let file = shell.folder().join("a.backup");
+        shell.run(&["backup", file.to_str().unwrap()]).ok();
+        let mut restored = Shell::empty();
+        restored.env = other.env();
+        restored.run(&["restore", file.to_str().unwrap()]).ok();
+        assert_opens(&restored, None);
+        for (one, page) in [(&shell, 0), (&restored, 0), (&shell, 1), (&restored, 9)] {
+            one.run(&["post", "More"]).ok();
+            overwrite(&one.home().join("store.db"), page * 4096, 4096);
+            assert_ne!(one.json(&["repair"])["database"], "intact", "{page}");
+            assert_opens(one, None);
+            assert_eq!(leaks(one), "");
+        }
+    }
+
+    #[test]
+    fn the_homes_of_all_releases_are_whole_after_encryption() {
+        let keyring = Keyring::start().unwrap();
+        crate::compat_release::check_encrypted_homes(&keyring.env());
+    }
+
+    #[test]
+    fn keepassxc_asks_the_user_and_no_password_is_needed() {
+        let keyring = Keyring::keepassxc().unwrap();
+        let shell = encrypted(&keyring);
+        let state = shell.json(&["encryption"]);
+        assert!(state["on"] == true && state["keyring"] == true, "{state}");
+        let answered = |key| {
+            std::thread::scope(|scope| {
+                scope.spawn(|| keyring.answer(key).unwrap());
+                read(&shell, None)
+            })
+        };
+        assert!(answered("Escape").refused(1).contains("is locked"));
+        assert!(answered("Return").ok().contains(SECRET));
+    }
 }

@@ -173,23 +173,6 @@ fn an_mp3_that_starts_inside_a_frame_is_accepted() {
 }
 
 #[test]
-fn a_screenshot_that_is_too_long_to_stay_readable_gets_a_warning() {
-    let shell = Shell::new();
-    save(&shell, "long.png", 600, 4_000);
-    assert_eq!(post(&shell, "long.png", &[]).json().get("warnings"), None);
-    assert_eq!(size(&newest(&shell).0), json!([600, 4_000]));
-    save(&shell, "page.png", 1_440, 3_000);
-    post(&shell, "page.png", &[]).ok();
-    assert_eq!(size(&newest(&shell).0), json!([1_080, 2_250]));
-    save(&shell, "endless.png", 300, 40_000);
-    let posted = post(&shell, "endless.png", &[]).json();
-    assert!(
-        posted["warnings"][0].to_string().contains("--original"),
-        "{posted}"
-    );
-}
-
-#[test]
 fn the_browser_converts_avif_and_shows_warnings() {
     let mut shell = Shell::new();
     save(&shell, "in.png", 200, 100);
@@ -212,4 +195,25 @@ fn the_browser_converts_avif_and_shows_warnings() {
     );
     let photo = &node.shell.json(&["timeline"])[1]["attachments"][0];
     assert_eq!(size(photo), json!([200, 100]));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_screenshot_that_is_too_long_to_stay_readable_gets_a_warning() {
+        let shell = Shell::new();
+        save(&shell, "long.png", 600, 4_000);
+        assert_eq!(post(&shell, "long.png", &[]).json().get("warnings"), None);
+        assert_eq!(size(&newest(&shell).0), json!([600, 4_000]));
+        save(&shell, "page.png", 1_440, 3_000);
+        post(&shell, "page.png", &[]).ok();
+        assert_eq!(size(&newest(&shell).0), json!([1_080, 2_250]));
+        save(&shell, "endless.png", 300, 40_000);
+        let posted = post(&shell, "endless.png", &[]).json();
+        assert!(
+            posted["warnings"][0].to_string().contains("--original"),
+            "{posted}"
+        );
+    }
 }

@@ -163,29 +163,6 @@ fn increments_leave_out_disappearing_messages_and_an_idle_device_uploads_nothing
 }
 
 #[test]
-fn a_move_names_the_devices_that_are_still_paired_and_can_take_them_along() {
-    let [old, new] = [(); 2].map(|()| mirror());
-    let (phrases, shell) = Phrases::create();
-    let mut lost = join(shell, &code(&old.shell));
-    close_laptop(&mut lost);
-    let ada = without_tox(restored(&phrases, &old));
-    ada.shell.run(&["host", "wait"]).ok();
-    let device = device(&lost.shell);
-    assert_eq!(status(&ada)["hosts"][0]["other_devices"][0], device);
-    assert!(
-        Guest::enter(&ada.app)
-            .page("/settings/mirror")
-            .contains("all_devices")
-    );
-    ada.shell
-        .run(&["host", "move", "--all-devices", &code(&new.shell)])
-        .ok();
-    until("the end of the account", || {
-        status(&old)["mirror"]["users"] == serde_json::json!([]) && !folder(&old, &ada).exists()
-    });
-}
-
-#[test]
 fn no_page_of_a_user_lacks_the_link_for_reports() {
     let club = club();
     let (ada, website) = member(&club, "ada");
@@ -207,4 +184,31 @@ fn no_page_of_a_user_lacks_the_link_for_reports() {
         "{shown}"
     );
     assert!(!fetched.contains("/report") && fetched.contains("Hello"));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_move_names_the_devices_that_are_still_paired_and_can_take_them_along() {
+        let [old, new] = [(); 2].map(|()| mirror());
+        let (phrases, shell) = Phrases::create();
+        let mut lost = join(shell, &code(&old.shell));
+        close_laptop(&mut lost);
+        let ada = without_tox(restored(&phrases, &old));
+        ada.shell.run(&["host", "wait"]).ok();
+        let device = device(&lost.shell);
+        assert_eq!(status(&ada)["hosts"][0]["other_devices"][0], device);
+        assert!(
+            Guest::enter(&ada.app)
+                .page("/settings/mirror")
+                .contains("all_devices")
+        );
+        ada.shell
+            .run(&["host", "move", "--all-devices", &code(&new.shell)])
+            .ok();
+        until("the end of the account", || {
+            status(&old)["mirror"]["users"] == serde_json::json!([]) && !folder(&old, &ada).exists()
+        });
+    }
 }

@@ -121,68 +121,6 @@ fn a_name_works_wherever_an_address_does() {
     );
 }
 
-#[test]
-fn names_are_paid_and_shown_and_dns_may_be_down() {
-    let (mut dns, ada, bea) = ada_with_a_name();
-    ada.post(&["Hello"]);
-    bea.follow("ada.example", &ada);
-    until("the verified name", || {
-        timeline(&bea).contains("@ada.example")
-    });
-    let guest = Guest::enter(&bea.app);
-    // Testing again asks the website again, however often it has failed.
-    for _ in 0..5 {
-        assert!(
-            guest
-                .page("/settings/name?name=ada.example")
-                .contains("could not resolve")
-        );
-    }
-    let mut chain = Chain::start(&[]);
-    chain.join(&bea.shell);
-    assert_eq!(
-        pay(&bea.shell, &["ada.example", "1"])["warnings"],
-        json!([])
-    );
-    assert_eq!(
-        pay(&bea.shell, &["fan.example", "2"])["warnings"][0]["kind"],
-        "unverified_name"
-    );
-
-    // ENS also holds DNS names.
-    let registry = chain.call("register", json!(["shop.example", STRANGER]));
-    bea.shell
-        .run(&["chain", "set", "local", "--ens-registry", text(&registry)])
-        .ok();
-    assert_eq!(pay(&bea.shell, &["shop.example", "1"])["to"], STRANGER);
-
-    // Reading asks nobody.
-    let before = (dns.queries().unwrap(), chain.call("proxy", json!([])));
-    let page = guest.page("/");
-    assert!(page.contains("@ada.example") && !page.contains(&format!("{}…", &ada.account[..6])));
-    timeline(&bea);
-    assert_eq!(
-        (dns.queries().unwrap(), chain.call("proxy", json!([]))),
-        before
-    );
-
-    // Without DNS, only a payment by name is refused.
-    dns.stop();
-    assert!(
-        bea.shell
-            .run(&["pay", "ada.example", "1", "--yes"])
-            .refused(1)
-            .contains("could not look up")
-    );
-    assert!(timeline(&bea).contains("@ada.example"));
-    pay(&bea.shell, &[&ada.account, "3"]);
-    assert_eq!(chain.received(&ada.account), ["1 ETH", "2 ETH", "3 ETH"]);
-    assert_eq!(
-        bea.shell.json(&["unfollow", "ada.example"])["whom"],
-        ada.account
-    );
-}
-
 /// Makes a stored name's daily check due.
 fn make_due(shell: &Shell, name: &str) {
     let store = ourspace_store::Store::open(&shell.home()).unwrap();
@@ -195,68 +133,6 @@ fn make_due(shell: &Shell, name: &str) {
     store
         .write(|writer| writer.put_setting(&key, &entry))
         .unwrap();
-}
-
-#[test]
-fn look_alikes_and_names_that_move_raise_warnings() {
-    let mut dns = Dnsmasq::start(&[]).unwrap();
-    let ada = Node::of(shell(&dns));
-    let mut bea = Node::of(shell(&dns));
-    dns.replace(&[
-        txt("william.example", &ada.account),
-        txt("wi11iam.example", STRANGER),
-    ])
-    .unwrap();
-    ada.shell.run(&["name", "claim", "william.example"]).ok();
-    ada.post(&["The real one"]);
-    // Followed by address: the node verifies the claim by itself.
-    bea.follow(&ada.account, &ada);
-    until("the verified name", || {
-        timeline(&bea).contains("@william.example")
-    });
-    let mut chain = Chain::start(&[]);
-    chain.join(&bea.shell);
-    let refused = |name: &str| {
-        bea.shell
-            .run(&["pay", name, "1", "--yes"])
-            .refused(1)
-            .to_owned()
-    };
-    assert!(refused("wi11iam.example").contains("looks like william.example"));
-    let followed = bea.shell.json(&["follow", "wi11iam.example"]);
-    schema::holds("follow", &followed);
-    assert_eq!(followed["warnings"][0]["kind"], "look_alike");
-    assert!(
-        Guest::enter(&bea.app)
-            .page(&format!("/at/{STRANGER}"))
-            .contains("looks like william.example")
-    );
-    assert_eq!(check(&bea.shell, "william.example")["warnings"], json!([]));
-    bea.shell.run(&["unfollow", "wi11iam.example"]).ok();
-
-    bea.stop();
-    dns.replace(&[txt("william.example", STRANGER)]).unwrap();
-    make_due(&bea.shell, "william.example");
-    bea.start();
-    until("the daily check", || timeline(&bea).contains(&ada.account));
-    assert!(
-        bea.shell
-            .run(&["follows"])
-            .ok()
-            .contains("used to point to")
-    );
-    let again = bea.shell.json(&["follow", "william.example"]);
-    assert_eq!(
-        [&again["account"], &again["warnings"][0]["kind"]],
-        [&ada.account, "name_moved"]
-    );
-    assert!(
-        bea.shell
-            .run(&["pay", "william.example", "1", "--yes"])
-            .refused(1)
-            .contains("used to point to")
-    );
-    assert!(chain.received(STRANGER).is_empty());
 }
 
 /// Serves Ada's exported site and some home pages over HTTPS, and puts their records in DNS.
@@ -421,4 +297,134 @@ fn ens_names_resolve_on_chain_and_through_gateways() {
     chain.call("failGateways", json!([]));
     let outage = resolve("bea.base.eth").unwrap_err();
     assert!(outage.to_string().contains("gateway did not answer"));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn names_are_paid_and_shown_and_dns_may_be_down() {
+        let (mut dns, ada, bea) = ada_with_a_name();
+        ada.post(&["Hello"]);
+        bea.follow("ada.example", &ada);
+        until("the verified name", || {
+            timeline(&bea).contains("@ada.example")
+        });
+        let guest = Guest::enter(&bea.app);
+        // Testing again asks the website again, however often it has failed.
+        for _ in 0..5 {
+            assert!(
+                guest
+                    .page("/settings/name?name=ada.example")
+                    .contains("could not resolve")
+            );
+        }
+        let mut chain = Chain::start(&[]);
+        chain.join(&bea.shell);
+        assert_eq!(
+            pay(&bea.shell, &["ada.example", "1"])["warnings"],
+            json!([])
+        );
+        assert_eq!(
+            pay(&bea.shell, &["fan.example", "2"])["warnings"][0]["kind"],
+            "unverified_name"
+        );
+
+        // ENS also holds DNS names.
+        let registry = chain.call("register", json!(["shop.example", STRANGER]));
+        bea.shell
+            .run(&["chain", "set", "local", "--ens-registry", text(&registry)])
+            .ok();
+        assert_eq!(pay(&bea.shell, &["shop.example", "1"])["to"], STRANGER);
+
+        // Reading asks nobody.
+        let before = (dns.queries().unwrap(), chain.call("proxy", json!([])));
+        let page = guest.page("/");
+        assert!(
+            page.contains("@ada.example") && !page.contains(&format!("{}…", &ada.account[..6]))
+        );
+        timeline(&bea);
+        assert_eq!(
+            (dns.queries().unwrap(), chain.call("proxy", json!([]))),
+            before
+        );
+
+        // Without DNS, only a payment by name is refused.
+        dns.stop();
+        assert!(
+            bea.shell
+                .run(&["pay", "ada.example", "1", "--yes"])
+                .refused(1)
+                .contains("could not look up")
+        );
+        assert!(timeline(&bea).contains("@ada.example"));
+        pay(&bea.shell, &[&ada.account, "3"]);
+        assert_eq!(chain.received(&ada.account), ["1 ETH", "2 ETH", "3 ETH"]);
+        assert_eq!(
+            bea.shell.json(&["unfollow", "ada.example"])["whom"],
+            ada.account
+        );
+    }
+
+    #[test]
+    fn look_alikes_and_names_that_move_raise_warnings() {
+        let mut dns = Dnsmasq::start(&[]).unwrap();
+        let ada = Node::of(shell(&dns));
+        let mut bea = Node::of(shell(&dns));
+        dns.replace(&[
+            txt("william.example", &ada.account),
+            txt("wi11iam.example", STRANGER),
+        ])
+        .unwrap();
+        ada.shell.run(&["name", "claim", "william.example"]).ok();
+        ada.post(&["The real one"]);
+        // Followed by address: the node verifies the claim by itself.
+        bea.follow(&ada.account, &ada);
+        until("the verified name", || {
+            timeline(&bea).contains("@william.example")
+        });
+        let mut chain = Chain::start(&[]);
+        chain.join(&bea.shell);
+        let refused = |name: &str| {
+            bea.shell
+                .run(&["pay", name, "1", "--yes"])
+                .refused(1)
+                .to_owned()
+        };
+        assert!(refused("wi11iam.example").contains("looks like william.example"));
+        let followed = bea.shell.json(&["follow", "wi11iam.example"]);
+        schema::holds("follow", &followed);
+        assert_eq!(followed["warnings"][0]["kind"], "look_alike");
+        assert!(
+            Guest::enter(&bea.app)
+                .page(&format!("/at/{STRANGER}"))
+                .contains("looks like william.example")
+        );
+        assert_eq!(check(&bea.shell, "william.example")["warnings"], json!([]));
+        bea.shell.run(&["unfollow", "wi11iam.example"]).ok();
+
+        bea.stop();
+        dns.replace(&[txt("william.example", STRANGER)]).unwrap();
+        make_due(&bea.shell, "william.example");
+        bea.start();
+        until("the daily check", || timeline(&bea).contains(&ada.account));
+        assert!(
+            bea.shell
+                .run(&["follows"])
+                .ok()
+                .contains("used to point to")
+        );
+        let again = bea.shell.json(&["follow", "william.example"]);
+        assert_eq!(
+            [&again["account"], &again["warnings"][0]["kind"]],
+            [&ada.account, "name_moved"]
+        );
+        assert!(
+            bea.shell
+                .run(&["pay", "william.example", "1", "--yes"])
+                .refused(1)
+                .contains("used to point to")
+        );
+        assert!(chain.received(STRANGER).is_empty());
+    }
 }

@@ -31,52 +31,6 @@ fn two_networks(shell: &Shell) -> [Chain; 2] {
 }
 
 #[test]
-fn every_spelling_of_a_link_keeps_its_network_and_amount() {
-    let shell = Shell::new();
-    let [mut ethereum, mut base] = two_networks(&shell);
-    let links = [
-        "ethereum://TO@8453?value=1e16",
-        "ETHEREUM:UPPER@8453",
-        "base:TO",
-        "eip155:8453:TO",
-    ];
-    for link in links.map(|link| {
-        link.replace("TO", STRANGER)
-            .replace("UPPER", &STRANGER.to_uppercase())
-    }) {
-        assert_eq!(pay(&shell, &[&link, "0.01"])["chain"], "Base", "{link}");
-    }
-    let other_amount = shell.run(&[
-        "pay",
-        "--yes",
-        &format!("ethereum://{STRANGER}@8453?value=1e16"),
-        "1",
-    ]);
-    assert!(other_amount.refused(2).contains("amount 0.01"));
-    assert!(
-        shell
-            .run(&["pay", "--yes", &format!("matic:{STRANGER}"), "1"])
-            .err
-            .contains("matic")
-    );
-    pay(
-        &shell,
-        &[
-            &format!(
-                "ethereum:{}@8453/transfer?address={STRANGER}&uint256=5000000",
-                base.0.token
-            ),
-            "5",
-        ],
-    );
-    assert_eq!(
-        base.received(STRANGER),
-        ["0.01 ETH", "0.01 ETH", "0.01 ETH", "0.01 ETH", "5 TUSD"]
-    );
-    assert!(ethereum.received(STRANGER).is_empty());
-}
-
-#[test]
 fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
     let shell = Shell::new();
     let [mut ethereum, mut base] = two_networks(&shell);
@@ -142,44 +96,6 @@ fn unusual_symbols_are_listed_and_a_rate_limited_request_is_repeated() {
 }
 
 #[test]
-fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
-    let node = Node::new();
-    let [mut ethereum, mut base] = two_networks(&node.shell);
-    let relay = format!("0x{}", "7".repeat(40));
-    ethereum.call("rpc", json!(["anvil_setCode", relay, "0x00"]));
-    let through_contract = ethereum.call("submit", json!([relay, "0"]));
-    let on_base = base.call("pay", json!([STRANGER, "2"]))["hash"].clone();
-    ethereum.call("rpc", json!(["evm_mine"]));
-    for (amount, hash, note) in [
-        ("1", through_contract, "could not be checked"),
-        ("2", on_base, "paid on Base"),
-    ] {
-        let link = node
-            .shell
-            .json(&["pay", STRANGER, amount, "--chain", "ethereum", "--link"]);
-        let settled =
-            &node
-                .shell
-                .json(&["payments", "--id", text(&link["id"]), "--tx", text(&hash)])[0];
-        assert!(
-            settled["status"] == "confirmed" && text(&settled["error"]).contains(note),
-            "{settled}"
-        );
-    }
-    let headers = [
-        "Sec-Fetch-Site: same-origin",
-        "Content-Type: application/x-www-form-urlencoded",
-        "Accept-Language: de",
-    ];
-    let thousand = Guest::enter(&node.app).ask(
-        "POST /pay",
-        &headers,
-        format!("to={STRANGER}&amount=1.000").as_bytes(),
-    );
-    assert_eq!(thousand.status, 422);
-}
-
-#[test]
 fn a_signed_payment_can_be_canceled_or_sped_up_and_expires_if_it_never_left() {
     let mut chain = Chain::start(&[]);
     let mut shell = Shell::new();
@@ -230,4 +146,92 @@ fn payment_handles_that_would_send_money_elsewhere_are_refused() {
             "bitcoin=bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4",
         ])
         .ok();
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_spelling_of_a_link_keeps_its_network_and_amount() {
+        let shell = Shell::new();
+        let [mut ethereum, mut base] = two_networks(&shell);
+        let links = [
+            "ethereum://TO@8453?value=1e16",
+            "ETHEREUM:UPPER@8453",
+            "base:TO",
+            "eip155:8453:TO",
+        ];
+        for link in links.map(|link| {
+            link.replace("TO", STRANGER)
+                .replace("UPPER", &STRANGER.to_uppercase())
+        }) {
+            assert_eq!(pay(&shell, &[&link, "0.01"])["chain"], "Base", "{link}");
+        }
+        let other_amount = shell.run(&[
+            "pay",
+            "--yes",
+            &format!("ethereum://{STRANGER}@8453?value=1e16"),
+            "1",
+        ]);
+        assert!(other_amount.refused(2).contains("amount 0.01"));
+        assert!(
+            shell
+                .run(&["pay", "--yes", &format!("matic:{STRANGER}"), "1"])
+                .err
+                .contains("matic")
+        );
+        pay(
+            &shell,
+            &[
+                &format!(
+                    "ethereum:{}@8453/transfer?address={STRANGER}&uint256=5000000",
+                    base.0.token
+                ),
+                "5",
+            ],
+        );
+        assert_eq!(
+            base.received(STRANGER),
+            ["0.01 ETH", "0.01 ETH", "0.01 ETH", "0.01 ETH", "5 TUSD"]
+        );
+        assert!(ethereum.received(STRANGER).is_empty());
+    }
+
+    #[test]
+    fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
+        let node = Node::new();
+        let [mut ethereum, mut base] = two_networks(&node.shell);
+        let relay = format!("0x{}", "7".repeat(40));
+        ethereum.call("rpc", json!(["anvil_setCode", relay, "0x00"]));
+        let through_contract = ethereum.call("submit", json!([relay, "0"]));
+        let on_base = base.call("pay", json!([STRANGER, "2"]))["hash"].clone();
+        ethereum.call("rpc", json!(["evm_mine"]));
+        for (amount, hash, note) in [
+            ("1", through_contract, "could not be checked"),
+            ("2", on_base, "paid on Base"),
+        ] {
+            let link = node
+                .shell
+                .json(&["pay", STRANGER, amount, "--chain", "ethereum", "--link"]);
+            let settled =
+                &node
+                    .shell
+                    .json(&["payments", "--id", text(&link["id"]), "--tx", text(&hash)])[0];
+            assert!(
+                settled["status"] == "confirmed" && text(&settled["error"]).contains(note),
+                "{settled}"
+            );
+        }
+        let headers = [
+            "Sec-Fetch-Site: same-origin",
+            "Content-Type: application/x-www-form-urlencoded",
+            "Accept-Language: de",
+        ];
+        let thousand = Guest::enter(&node.app).ask(
+            "POST /pay",
+            &headers,
+            format!("to={STRANGER}&amount=1.000").as_bytes(),
+        );
+        assert_eq!(thousand.status, 422);
+    }
 }

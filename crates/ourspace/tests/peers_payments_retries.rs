@@ -92,46 +92,6 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
 }
 
 #[test]
-fn payments_survive_slow_blocks_and_endpoints_that_fail() {
-    let mut chain = Chain::start(&[]);
-    let shell = Shell::new();
-    chain.join(&shell);
-    let status = |amount: &str| {
-        let done = shell.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
-        serde_json::from_str::<Value>(&done.out).unwrap()["status"].clone()
-    };
-    // A real rejection fails the payment, and frees its nonce.
-    chain.call(
-        "configure",
-        json!([{ "reject": "insufficient funds for gas" }]),
-    );
-    assert_eq!(status("1"), "failed");
-    // Any other error may hide a success, so the same bytes are sent again later.
-    chain.call("rpc", json!(["evm_setAutomine", false]));
-    chain.call("configure", json!([{ "reject": "rate limited" }]));
-    assert_eq!([status("2"), status("2"), status("3")], ["pending"; 3]);
-    chain.call("configure", json!([{}]));
-    chain.call("rpc", json!(["evm_setAutomine", true]));
-    let node = Node::of(shell);
-    until("the node's rebroadcast", || {
-        chain.received(STRANGER) == ["2 ETH", "3 ETH"]
-    });
-    let statuses = || {
-        payments(&node.shell)
-            .iter()
-            .map(|one| one["status"].clone())
-            .collect::<Vec<_>>()
-    };
-    assert_eq!(statuses(), ["confirmed", "confirmed", "failed"]);
-    // An endpoint that reports a rejection although it took the transaction.
-    chain.call(
-        "configure",
-        json!([{ "reject": "nonce too low", "forward": true }]),
-    );
-    assert_eq!(pay(&node.shell, &[STRANGER, "0.5"])["status"], "confirmed");
-}
-
-#[test]
 fn a_rejected_payment_that_is_repeated_is_listed_once() {
     let mut chain = Chain::start(&[]);
     let shell = Shell::new();
@@ -224,19 +184,63 @@ fn a_payment_that_was_canceled_in_the_wallet_can_be_made_again() {
     assert!(guest.page(&prepare()).contains("Confirm payment"));
 }
 
-#[test]
-fn a_copy_sends_a_pending_payment_only_after_its_review() {
-    let mut chain = Chain::start(&[]);
-    let original = Shell::new();
-    chain.join(&original);
-    chain.call("configure", json!([{ "reject": "rate limited" }]));
-    original.run(&["pay", STRANGER, "1", "--yes", "--wait", "0"]);
-    chain.call("configure", json!([{}]));
-    let node = Node::of(crate::copies::copy(&original));
-    // A quote broadcasts the pending payments of its network.
-    node.shell.run(&["pay", STRANGER, "2"]);
-    assert_eq!(chain.received(STRANGER), [""; 0]);
-    assert_eq!(node.shell.json(&["held"])["items"][0]["text"], "1 ETH");
-    node.shell.run(&["held", "send", "--all"]).ok();
-    until("the payment", || chain.received(STRANGER) == ["1 ETH"]);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn payments_survive_slow_blocks_and_endpoints_that_fail() {
+        let mut chain = Chain::start(&[]);
+        let shell = Shell::new();
+        chain.join(&shell);
+        let status = |amount: &str| {
+            let done = shell.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
+            serde_json::from_str::<Value>(&done.out).unwrap()["status"].clone()
+        };
+        // A real rejection fails the payment, and frees its nonce.
+        chain.call(
+            "configure",
+            json!([{ "reject": "insufficient funds for gas" }]),
+        );
+        assert_eq!(status("1"), "failed");
+        // Any other error may hide a success, so the same bytes are sent again later.
+        chain.call("rpc", json!(["evm_setAutomine", false]));
+        chain.call("configure", json!([{ "reject": "rate limited" }]));
+        assert_eq!([status("2"), status("2"), status("3")], ["pending"; 3]);
+        chain.call("configure", json!([{}]));
+        chain.call("rpc", json!(["evm_setAutomine", true]));
+        let node = Node::of(shell);
+        until("the node's rebroadcast", || {
+            chain.received(STRANGER) == ["2 ETH", "3 ETH"]
+        });
+        let statuses = || {
+            payments(&node.shell)
+                .iter()
+                .map(|one| one["status"].clone())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(statuses(), ["confirmed", "confirmed", "failed"]);
+        // An endpoint that reports a rejection although it took the transaction.
+        chain.call(
+            "configure",
+            json!([{ "reject": "nonce too low", "forward": true }]),
+        );
+        assert_eq!(pay(&node.shell, &[STRANGER, "0.5"])["status"], "confirmed");
+    }
+
+    #[test]
+    fn a_copy_sends_a_pending_payment_only_after_its_review() {
+        let mut chain = Chain::start(&[]);
+        let original = Shell::new();
+        chain.join(&original);
+        chain.call("configure", json!([{ "reject": "rate limited" }]));
+        original.run(&["pay", STRANGER, "1", "--yes", "--wait", "0"]);
+        chain.call("configure", json!([{}]));
+        let node = Node::of(crate::copies::copy(&original));
+        // A quote broadcasts the pending payments of its network.
+        node.shell.run(&["pay", STRANGER, "2"]);
+        assert_eq!(chain.received(STRANGER), [""; 0]);
+        assert_eq!(node.shell.json(&["held"])["items"][0]["text"], "1 ETH");
+        node.shell.run(&["held", "send", "--all"]).ok();
+        until("the payment", || chain.received(STRANGER) == ["1 ETH"]);
+    }
 }

@@ -227,55 +227,60 @@ fn the_listener_follows_the_lan_address_and_ignores_the_internet() {
     until("the listener's end", || moved().is_none());
 }
 
-#[test]
-fn the_private_onion_takes_an_upload_and_is_never_published() {
-    let network = TorNetwork::start().unwrap();
-    let node = Node::of(tor::tor_only(&network));
-    let phone = network.host().unwrap();
-    let _tor = network.stock_client(&phone, &[]).unwrap();
-    assert!(
-        node.shell
-            .run(&["phone", "on"])
-            .refused(1)
-            .contains("Tor-only")
-    );
-    let origin =
-        text(&node.shell.json(&["phone", "on", "--tor"])["endpoints"][0]["url"]).to_owned();
-    tor::soon("the service", || {
-        node.shell.json(&["phone"])["tor_status"]["state"] == "online"
-    });
-    let through_tor = [
-        "--socks5-hostname",
-        "127.0.0.1:9050",
-        "-H",
-        &format!("Origin: {origin}"),
-    ];
-    let send =
-        |url: &str, options: &[&str]| curl(&phone, url, &[&through_tor, options].concat()).unwrap();
-    assert_eq!(send(&origin, &[]).status, 401);
-    let paired = send(&pairing_link(&node), &["-d", ""]);
-    send(
-        &format!("{origin}/write"),
-        &[
-            "-b",
-            cookie(&paired),
-            "-F",
-            &format!("file=@{PHOTO}"),
-            "-F",
-            "alt=A lake",
-        ],
-    );
-    assert_eq!(
-        node.shell.json(&["timeline"])[0]["attachments"][0]["alt"],
-        "A lake"
-    );
+mod slow {
+    use super::*;
 
-    let public = tor::online(&node);
-    tor::soon("the location", || tor::locations(&node) == json!([public]));
-    let log = fs::read_to_string(node.shell.folder().join("node.log")).unwrap();
-    let address = origin
-        .trim_start_matches("http://")
-        .trim_end_matches(".onion");
-    assert!(!(public + &tor::link(&node) + &log).contains(address));
-    assert_eq!(tor::host(&node.shell).leaked().unwrap(), 0);
+    #[test]
+    fn the_private_onion_takes_an_upload_and_is_never_published() {
+        let network = TorNetwork::start().unwrap();
+        let node = Node::of(tor::tor_only(&network));
+        let phone = network.host().unwrap();
+        let _tor = network.stock_client(&phone, &[]).unwrap();
+        assert!(
+            node.shell
+                .run(&["phone", "on"])
+                .refused(1)
+                .contains("Tor-only")
+        );
+        let origin =
+            text(&node.shell.json(&["phone", "on", "--tor"])["endpoints"][0]["url"]).to_owned();
+        tor::soon("the service", || {
+            node.shell.json(&["phone"])["tor_status"]["state"] == "online"
+        });
+        let through_tor = [
+            "--socks5-hostname",
+            "127.0.0.1:9050",
+            "-H",
+            &format!("Origin: {origin}"),
+        ];
+        let send = |url: &str, options: &[&str]| {
+            curl(&phone, url, &[&through_tor, options].concat()).unwrap()
+        };
+        assert_eq!(send(&origin, &[]).status, 401);
+        let paired = send(&pairing_link(&node), &["-d", ""]);
+        send(
+            &format!("{origin}/write"),
+            &[
+                "-b",
+                cookie(&paired),
+                "-F",
+                &format!("file=@{PHOTO}"),
+                "-F",
+                "alt=A lake",
+            ],
+        );
+        assert_eq!(
+            node.shell.json(&["timeline"])[0]["attachments"][0]["alt"],
+            "A lake"
+        );
+
+        let public = tor::online(&node);
+        tor::soon("the location", || tor::locations(&node) == json!([public]));
+        let log = fs::read_to_string(node.shell.folder().join("node.log")).unwrap();
+        let address = origin
+            .trim_start_matches("http://")
+            .trim_end_matches(".onion");
+        assert!(!(public + &tor::link(&node) + &log).contains(address));
+        assert_eq!(tor::host(&node.shell).leaked().unwrap(), 0);
+    }
 }

@@ -17,46 +17,6 @@ const READ_FEED: &str = "import feedparser, sys, urllib.request as r\n\
     print(d.bozo, episode.title, d.feed.tags[0].term, types[0], types[1][:5])";
 
 #[test]
-fn podcast_apps_get_an_episode_that_short_posts_have_pushed_out_of_the_feed() {
-    let club = club();
-    let (ada, website) = member(&club, "ada");
-    ada.shell.run(&["profile", "--avatar", PHOTO]).ok();
-    assert!(!curl(&club.shell, &[&website]).contains("podcast.xml"));
-    fs::write(ada.shell.folder().join("one.wav"), sound(1)).unwrap();
-    ada.post(&["Listen", "--title", "Episode 1", "--media", "one.wav"]);
-    for number in 0..30 {
-        ada.post(&[&format!("Note {number}")]);
-    }
-    let feed = format!("{website}podcast.xml");
-    until("the feed", || {
-        curl(&club.shell, &[&feed]).contains("Note 29")
-    });
-    ada.shell.run(&["host", "wait"]).ok();
-    assert!(curl(&club.shell, &[&website]).contains("href=\"podcast.xml\""));
-    let folder = club.shell.folder();
-    let run = |mut command: Command, arguments: &[&str]| {
-        for name in ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"] {
-            command.env(name, folder.join("authority.pem"));
-        }
-        for name in ["HOME", "GPODDER_HOME", "GPODDER_DOWNLOAD_DIR"] {
-            command.env(name, folder.join("gpodder"));
-        }
-        let output = command.env("no_proxy", "*").args(arguments).output();
-        Done::of(&output.unwrap()).ok().trim().to_owned()
-    };
-    let python = Command::new(peers().join("venv/bin/python"));
-    assert_eq!(
-        run(python, &["-c", READ_FEED, &feed]),
-        "False Episode 1 Society & Culture image/jpeg audio"
-    );
-    run(Command::new("gpo"), &["subscribe", &feed, "Ada"]);
-    let report = run(Command::new("gpo"), &["download", &feed]);
-    let files = fs::read_dir(folder.join("gpodder/Ada")).unwrap().flatten();
-    let mut contents = files.map(|file| fs::read(file.path()).unwrap());
-    assert!(contents.any(|file| file.starts_with(b"RIFF")), "{report}");
-}
-
-#[test]
 fn link_previews_are_jpeg_and_an_encoded_handle_is_found() {
     let club = club();
     let (ada, website) = member(&club, "ada");
@@ -79,4 +39,48 @@ fn link_previews_are_jpeg_and_an_encoded_handle_is_found() {
     assert!(!guessed.contains("JFIF"));
     let encoded = curl(&club.shell, &["-L", &website.replace('@', "%40")]);
     assert!(encoded.contains("A lake"), "{encoded}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn podcast_apps_get_an_episode_that_short_posts_have_pushed_out_of_the_feed() {
+        let club = club();
+        let (ada, website) = member(&club, "ada");
+        ada.shell.run(&["profile", "--avatar", PHOTO]).ok();
+        assert!(!curl(&club.shell, &[&website]).contains("podcast.xml"));
+        fs::write(ada.shell.folder().join("one.wav"), sound(1)).unwrap();
+        ada.post(&["Listen", "--title", "Episode 1", "--media", "one.wav"]);
+        for number in 0..30 {
+            ada.post(&[&format!("Note {number}")]);
+        }
+        let feed = format!("{website}podcast.xml");
+        until("the feed", || {
+            curl(&club.shell, &[&feed]).contains("Note 29")
+        });
+        ada.shell.run(&["host", "wait"]).ok();
+        assert!(curl(&club.shell, &[&website]).contains("href=\"podcast.xml\""));
+        let folder = club.shell.folder();
+        let run = |mut command: Command, arguments: &[&str]| {
+            for name in ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"] {
+                command.env(name, folder.join("authority.pem"));
+            }
+            for name in ["HOME", "GPODDER_HOME", "GPODDER_DOWNLOAD_DIR"] {
+                command.env(name, folder.join("gpodder"));
+            }
+            let output = command.env("no_proxy", "*").args(arguments).output();
+            Done::of(&output.unwrap()).ok().trim().to_owned()
+        };
+        let python = Command::new(peers().join("venv/bin/python"));
+        assert_eq!(
+            run(python, &["-c", READ_FEED, &feed]),
+            "False Episode 1 Society & Culture image/jpeg audio"
+        );
+        run(Command::new("gpo"), &["subscribe", &feed, "Ada"]);
+        let report = run(Command::new("gpo"), &["download", &feed]);
+        let files = fs::read_dir(folder.join("gpodder/Ada")).unwrap().flatten();
+        let mut contents = files.map(|file| fs::read(file.path()).unwrap());
+        assert!(contents.any(|file| file.starts_with(b"RIFF")), "{report}");
+    }
 }

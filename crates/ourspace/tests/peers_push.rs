@@ -227,10 +227,15 @@ fn is_called_again(status: &str) -> bool {
     service.lines.recv_timeout(Duration::from_secs(75)).is_ok()
 }
 
-#[test]
-fn a_mirror_repeats_an_alert_unless_it_is_told_to_wait_or_stop() {
-    thread::scope(|scope| {
-        let runs = ["500", "429", "410"].map(|status| scope.spawn(move || is_called_again(status)));
-        assert_eq!(runs.map(|run| run.join().unwrap()), [true, false, false]);
-    });
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_mirror_repeats_an_alert_unless_it_is_told_to_wait_or_stop() {
+        thread::scope(|scope| {
+            let runs =
+                ["500", "429", "410"].map(|status| scope.spawn(move || is_called_again(status)));
+            assert_eq!(runs.map(|run| run.join().unwrap()), [true, false, false]);
+        });
+    }
 }

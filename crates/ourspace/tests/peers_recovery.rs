@@ -154,106 +154,6 @@ fn newcomer_asks(friend: &Node, old: &str, [new, rival]: [&str; 2]) {
     assert!(!follow_of(&newcomer, new).is_null());
 }
 
-#[test]
-fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
-    let (phrases, shell) = Phrases::create();
-    let old = &phrases.account;
-    let mut owner = without_tox(shell);
-    let mut friend = owner::node();
-    let mut quiet = owner::node();
-    let mut away = owner::node();
-    befriend_and_follow(&owner, [&friend, &quiet, &away]);
-    away.stop();
-
-    let (stolen, mut thief) = steal(&phrases, &mut owner, &friend);
-    assert!(conversation(&thief, &friend.account, "text").is_empty());
-    let (rival, shell) = stolen.recover();
-    let impostor = beside(shell, &friend);
-    until("the thief's claim", || {
-        moved(&friend, old)["state"] == "undecided"
-    });
-    assert!(follow_of(&friend, &rival.account).is_null() && is_notified(&friend, "move_conflict"));
-    drop(impostor);
-
-    let (new, shell) = phrases.recover();
-    let mut heir = beside(shell, &friend);
-    for (node, is_quiet) in [(&friend, false), (&quiet, true)] {
-        until("the move", || {
-            follow_of(node, &new.account)["quiet"] == is_quiet
-        });
-        assert!(follow_of(node, &rival.account).is_null());
-    }
-    until("the old posts", || {
-        heir.texts(&new.account) == ["Second", "First"]
-    });
-    until("the old follows", || {
-        !follow_of(&heir, &away.account).is_null()
-    });
-    until("the old media", || heir.shell.run(&["verify"]).code == 0);
-    assert_eq!(heir.shell.json(&["profile"])["display_name"], "Ada");
-    friend_confirms(&friend, &heir, &thief);
-    assert!(
-        !friend
-            .shell
-            .run(&["timeline"])
-            .ok()
-            .contains("Send me money")
-    );
-
-    newcomer_asks(&friend, old, [&new.account, &rival.account]);
-
-    // Mailboxes have dropped the notice by now, and the successor is offline.
-    for node in [&mut heir, &mut thief, &mut quiet, &mut friend] {
-        node.stop();
-    }
-    for node in [&mut friend, &mut away] {
-        set_clock(&mut node.shell, "+60d");
-        node.start();
-    }
-    away.dial(&friend);
-    until("the late move", || reads(&away, &new.account, "Second"));
-    assert_eq!(moved(&away, old)["successor"], new.account);
-}
-
-#[test]
-fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
-    let (phrases, shell) = Phrases::create();
-    let mut ada = without_tox(shell);
-    let mut bea = owner::node();
-    befriend(&ada, &bea);
-    send(&ada, &bea.account, "Earlier");
-    until("the delivery", || {
-        conversation(&ada, &bea.account, "status") == ["delivered"]
-    });
-    let mut second = beside(phrases.restore().1, &ada);
-    until("the alert", || is_notified(&ada, "new_device"));
-    for node in [&mut bea, &mut second, &mut ada] {
-        node.stop();
-        set_clock(&mut node.shell, "+73h");
-    }
-    ada.start();
-    second.start();
-    second.dial(&ada);
-    until("the history", || {
-        conversation(&second, &bea.account, "text") == ["Earlier"]
-    });
-    assert!(
-        list(&ada.shell.json(&["device", "list"]))
-            .iter()
-            .all(|one| one["approval"] == "approved")
-    );
-
-    set_clock(&mut bea.shell, "+400d");
-    bea.shell.run(&["device", "renew"]).ok();
-    let waiting = bea
-        .shell
-        .json(&["message", "send", &ada.account, "A year later"]);
-    assert_eq!(
-        [&waiting["status"], &waiting["waiting"]],
-        ["waiting", "expired"]
-    );
-}
-
 fn sorted_names(folder: &std::path::Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap();
     let mut all: Vec<_> = entries
@@ -339,4 +239,110 @@ fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
             .out
             .contains("the last automatic one failed")
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
+        let (phrases, shell) = Phrases::create();
+        let old = &phrases.account;
+        let mut owner = without_tox(shell);
+        let mut friend = owner::node();
+        let mut quiet = owner::node();
+        let mut away = owner::node();
+        befriend_and_follow(&owner, [&friend, &quiet, &away]);
+        away.stop();
+
+        let (stolen, mut thief) = steal(&phrases, &mut owner, &friend);
+        assert!(conversation(&thief, &friend.account, "text").is_empty());
+        let (rival, shell) = stolen.recover();
+        let impostor = beside(shell, &friend);
+        until("the thief's claim", || {
+            moved(&friend, old)["state"] == "undecided"
+        });
+        assert!(
+            follow_of(&friend, &rival.account).is_null() && is_notified(&friend, "move_conflict")
+        );
+        drop(impostor);
+
+        let (new, shell) = phrases.recover();
+        let mut heir = beside(shell, &friend);
+        for (node, is_quiet) in [(&friend, false), (&quiet, true)] {
+            until("the move", || {
+                follow_of(node, &new.account)["quiet"] == is_quiet
+            });
+            assert!(follow_of(node, &rival.account).is_null());
+        }
+        until("the old posts", || {
+            heir.texts(&new.account) == ["Second", "First"]
+        });
+        until("the old follows", || {
+            !follow_of(&heir, &away.account).is_null()
+        });
+        until("the old media", || heir.shell.run(&["verify"]).code == 0);
+        assert_eq!(heir.shell.json(&["profile"])["display_name"], "Ada");
+        friend_confirms(&friend, &heir, &thief);
+        assert!(
+            !friend
+                .shell
+                .run(&["timeline"])
+                .ok()
+                .contains("Send me money")
+        );
+
+        newcomer_asks(&friend, old, [&new.account, &rival.account]);
+
+        // Mailboxes have dropped the notice by now, and the successor is offline.
+        for node in [&mut heir, &mut thief, &mut quiet, &mut friend] {
+            node.stop();
+        }
+        for node in [&mut friend, &mut away] {
+            set_clock(&mut node.shell, "+60d");
+            node.start();
+        }
+        away.dial(&friend);
+        until("the late move", || reads(&away, &new.account, "Second"));
+        assert_eq!(moved(&away, old)["successor"], new.account);
+    }
+
+    #[test]
+    fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
+        let (phrases, shell) = Phrases::create();
+        let mut ada = without_tox(shell);
+        let mut bea = owner::node();
+        befriend(&ada, &bea);
+        send(&ada, &bea.account, "Earlier");
+        until("the delivery", || {
+            conversation(&ada, &bea.account, "status") == ["delivered"]
+        });
+        let mut second = beside(phrases.restore().1, &ada);
+        until("the alert", || is_notified(&ada, "new_device"));
+        for node in [&mut bea, &mut second, &mut ada] {
+            node.stop();
+            set_clock(&mut node.shell, "+73h");
+        }
+        ada.start();
+        second.start();
+        second.dial(&ada);
+        until("the history", || {
+            conversation(&second, &bea.account, "text") == ["Earlier"]
+        });
+        assert!(
+            list(&ada.shell.json(&["device", "list"]))
+                .iter()
+                .all(|one| one["approval"] == "approved")
+        );
+
+        set_clock(&mut bea.shell, "+400d");
+        bea.shell.run(&["device", "renew"]).ok();
+        let waiting = bea
+            .shell
+            .json(&["message", "send", &ada.account, "A year later"]);
+        assert_eq!(
+            [&waiting["status"], &waiting["waiting"]],
+            ["waiting", "expired"]
+        );
+    }
 }

@@ -199,32 +199,6 @@ fn ethereum_tools_recover_the_signers() {
     assert_eq!(output, json!(expected));
 }
 
-#[test]
-fn served_files_match_exported_files() {
-    let (shell, site) = shell();
-    let server = Server::start(&mut shell.command(&["--json", "--local", "--port", "0"]));
-    let list = fs::read_to_string(site.join(".well-known/ourspace/files")).unwrap();
-    // The first line is the account.
-    let paths: Vec<&str> = list.lines().skip(1).collect();
-    assert!(paths.len() > 30, "{list}");
-    let copy = shell.folder().join("copy");
-    python_says(
-        &["copy", &server.url, copy.to_str().unwrap()],
-        &paths.join("\n"),
-    );
-    for path in paths {
-        assert_eq!(
-            fs::read(copy.join(path)).unwrap(),
-            fs::read(site.join(path)).unwrap(),
-            "{path}"
-        );
-    }
-    let verified = shell.json(&["verify", "copy"]);
-    assert_eq!(verified["valid"], true);
-    assert_eq!(verified, shell.json(&["verify", "site"]));
-    judge(&shell, &verified);
-}
-
 /// Validates the command outputs against their schemas.
 fn judge(shell: &Shell, verified: &Value) {
     let exported = shell.json(&["export", "site"]);
@@ -283,36 +257,6 @@ fn newsboat_reads_the_served_feed() {
     assert!(rows.to_string().contains("Better words"));
 }
 
-#[test]
-fn gpodder_downloads_a_recording() {
-    let (shell, site) = shell();
-    let server = Server::of(&site);
-    shell.json(&["export", "site", "--base-url", &server.url]);
-    let feed = format!("{}podcast.xml", server.url);
-    let downloads = shell.folder().join("downloads");
-    let gpo = |arguments: &[&str]| {
-        let mut gpo = Command::new("gpo");
-        gpo.env("GPODDER_HOME", shell.folder().join("gpodder"))
-            .env("GPODDER_DOWNLOAD_DIR", &downloads)
-            .env("HOME", shell.folder())
-            .args(arguments);
-        run(&mut gpo, "")
-    };
-    gpo(&["subscribe", &feed, "Ada"]);
-    gpo(&["download", &feed]);
-    let mut files = Vec::new();
-    collect(&downloads, &mut files);
-    let mut sounds = Vec::new();
-    collect(&site.join("media"), &mut sounds);
-    let sound = sounds
-        .iter()
-        .find(|file| file.starts_with(b"ID3") || file.starts_with(b"\xff"));
-    assert!(
-        files.contains(sound.unwrap()),
-        "the recording was not downloaded"
-    );
-}
-
 fn collect(folder: &Path, files: &mut Vec<Vec<u8>>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -321,5 +265,65 @@ fn collect(folder: &Path, files: &mut Vec<Vec<u8>>) {
         } else {
             files.push(fs::read(path).unwrap());
         }
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn served_files_match_exported_files() {
+        let (shell, site) = shell();
+        let server = Server::start(&mut shell.command(&["--json", "--local", "--port", "0"]));
+        let list = fs::read_to_string(site.join(".well-known/ourspace/files")).unwrap();
+        // The first line is the account.
+        let paths: Vec<&str> = list.lines().skip(1).collect();
+        assert!(paths.len() > 30, "{list}");
+        let copy = shell.folder().join("copy");
+        python_says(
+            &["copy", &server.url, copy.to_str().unwrap()],
+            &paths.join("\n"),
+        );
+        for path in paths {
+            assert_eq!(
+                fs::read(copy.join(path)).unwrap(),
+                fs::read(site.join(path)).unwrap(),
+                "{path}"
+            );
+        }
+        let verified = shell.json(&["verify", "copy"]);
+        assert_eq!(verified["valid"], true);
+        assert_eq!(verified, shell.json(&["verify", "site"]));
+        judge(&shell, &verified);
+    }
+
+    #[test]
+    fn gpodder_downloads_a_recording() {
+        let (shell, site) = shell();
+        let server = Server::of(&site);
+        shell.json(&["export", "site", "--base-url", &server.url]);
+        let feed = format!("{}podcast.xml", server.url);
+        let downloads = shell.folder().join("downloads");
+        let gpo = |arguments: &[&str]| {
+            let mut gpo = Command::new("gpo");
+            gpo.env("GPODDER_HOME", shell.folder().join("gpodder"))
+                .env("GPODDER_DOWNLOAD_DIR", &downloads)
+                .env("HOME", shell.folder())
+                .args(arguments);
+            run(&mut gpo, "")
+        };
+        gpo(&["subscribe", &feed, "Ada"]);
+        gpo(&["download", &feed]);
+        let mut files = Vec::new();
+        collect(&downloads, &mut files);
+        let mut sounds = Vec::new();
+        collect(&site.join("media"), &mut sounds);
+        let sound = sounds
+            .iter()
+            .find(|file| file.starts_with(b"ID3") || file.starts_with(b"\xff"));
+        assert!(
+            files.contains(sound.unwrap()),
+            "the recording was not downloaded"
+        );
     }
 }

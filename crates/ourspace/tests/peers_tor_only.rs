@@ -176,94 +176,6 @@ fn positive_control(shell: &Shell) {
     assert!(host(shell).leaked().unwrap() > 0);
 }
 
-#[test]
-fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
-    let network = TorNetwork::start().unwrap();
-    // The first host of a network has this address. It follows nobody.
-    let mut shell = on(Shell::new(), &network, &Arc::new(network.host().unwrap()));
-    let options = [
-        "--no-tox",
-        "--no-well-known-hosts",
-        "--external-address",
-        "11.1.0.1",
-    ];
-    shell.run_options = options.map(str::to_owned).into();
-    let public = Node::of(shell);
-    let hidden = Node::of(tor_only(&network));
-    let open = ordinary(&network, &[]);
-    let post = hidden.post(&["From Tor"]);
-    open.post(&["From the open internet"]);
-    online(&hidden);
-    let page = || Guest::enter(&hidden.app).page("/network");
-    let page = host(&hidden.shell).within(page).unwrap();
-    assert!(page.contains("Waiting for another OurSpace node"), "{page}");
-
-    hidden.dial(&public);
-    soon("a relay", || status(&hidden.shell)["relayed"] == true);
-    open.dial(&public);
-    let followed = open.shell.run(&["follow", &link(&hidden)]);
-    assert!(followed.ok().contains("on Tor only"), "{}", followed.out);
-    arrives(&open, &hidden.account, "From Tor");
-    hidden.post(&["Pushed from Tor"]);
-    arrives(&open, &hidden.account, "Pushed from Tor");
-    schema::holds("follows", &open.shell.json(&["follows"]));
-    assert_eq!(status(&open.shell)["state"], "off");
-    open.post(&[
-        "A reply",
-        "--reply-to",
-        &format!("ourspace:{}/{post}", hidden.account),
-    ]);
-    soon("the notice", || {
-        hidden.unread().iter().any(|one| one["reason"] == "reply")
-    });
-
-    hidden.shell.run(&["follow", &open.account]).ok();
-    arrives(&hidden, &open.account, "From the open internet");
-    follow_behind_a_firewall(&hidden, &network, &public);
-    let address = host(&hidden.shell).address().to_string();
-    for node in [&public, &open] {
-        let peers = node.shell.json(&["peers"]).to_string();
-        assert!(
-            peers.contains("/ip4/") && !peers.contains(&address),
-            "{peers}"
-        );
-    }
-    assert!(!link(&hidden).contains("/ip4/"));
-    assert_eq!(host(&hidden.shell).leaked().unwrap(), 0);
-    reconnects_after_a_restore(hidden, &network);
-}
-
-#[test]
-fn a_tor_only_restore_from_a_mirror_sends_nothing_outside_tor() {
-    let network = TorNetwork::start().unwrap();
-    let new_host = |shell| on(shell, &network, &Arc::new(network.host().unwrap()));
-    let mut shell = new_host(Shell::empty());
-    shell.run_options = options("--no-well-known-hosts --external-address 11.1.0.1");
-    let mirror = mirror_with(shell);
-    let code = &code(&mirror.shell);
-    let (phrases, shell) = Phrases::create();
-    let mut shell = new_host(shell);
-    shell.run_options = options("--no-tox --no-well-known-hosts");
-    let user = Node::of(shell);
-    user.post(&["Before"]);
-    user.shell.run(&["host", "add", code]).ok();
-    user.shell.run(&["host", "backup"]).ok();
-
-    let shell = on(
-        Shell::empty(),
-        &network,
-        &Arc::new(network.sealed_host().unwrap()),
-    );
-    shell
-        .run_with(
-            &["restore", "--mnemonic", "-", "--tor-only", "--mirror", code],
-            &phrases.recovery,
-        )
-        .ok();
-    assert!(shell.run(&["timeline"]).ok().contains("Before"));
-    assert_eq!(host(&shell).leaked().unwrap(), 0);
-}
-
 /// Its peers have no Tor and cannot dial it, so it must know them from the backup.
 fn reconnects_after_a_restore(mut node: Node, network: &TorNetwork) {
     node.stop();
@@ -300,4 +212,96 @@ fn follow_behind_a_firewall(hidden: &Node, network: &TorNetwork, public: &Node) 
     soon("a relayed link", || link(&walled).contains("/p2p-circuit/"));
     hidden.shell.run(&["follow", &link(&walled)]).ok();
     arrives(hidden, &walled.account, "From behind a firewall");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
+        let network = TorNetwork::start().unwrap();
+        // The first host of a network has this address. It follows nobody.
+        let mut shell = on(Shell::new(), &network, &Arc::new(network.host().unwrap()));
+        let options = [
+            "--no-tox",
+            "--no-well-known-hosts",
+            "--external-address",
+            "11.1.0.1",
+        ];
+        shell.run_options = options.map(str::to_owned).into();
+        let public = Node::of(shell);
+        let hidden = Node::of(tor_only(&network));
+        let open = ordinary(&network, &[]);
+        let post = hidden.post(&["From Tor"]);
+        open.post(&["From the open internet"]);
+        online(&hidden);
+        let page = || Guest::enter(&hidden.app).page("/network");
+        let page = host(&hidden.shell).within(page).unwrap();
+        assert!(page.contains("Waiting for another OurSpace node"), "{page}");
+
+        hidden.dial(&public);
+        soon("a relay", || status(&hidden.shell)["relayed"] == true);
+        open.dial(&public);
+        let followed = open.shell.run(&["follow", &link(&hidden)]);
+        assert!(followed.ok().contains("on Tor only"), "{}", followed.out);
+        arrives(&open, &hidden.account, "From Tor");
+        hidden.post(&["Pushed from Tor"]);
+        arrives(&open, &hidden.account, "Pushed from Tor");
+        schema::holds("follows", &open.shell.json(&["follows"]));
+        assert_eq!(status(&open.shell)["state"], "off");
+        open.post(&[
+            "A reply",
+            "--reply-to",
+            &format!("ourspace:{}/{post}", hidden.account),
+        ]);
+        soon("the notice", || {
+            hidden.unread().iter().any(|one| one["reason"] == "reply")
+        });
+
+        hidden.shell.run(&["follow", &open.account]).ok();
+        arrives(&hidden, &open.account, "From the open internet");
+        follow_behind_a_firewall(&hidden, &network, &public);
+        let address = host(&hidden.shell).address().to_string();
+        for node in [&public, &open] {
+            let peers = node.shell.json(&["peers"]).to_string();
+            assert!(
+                peers.contains("/ip4/") && !peers.contains(&address),
+                "{peers}"
+            );
+        }
+        assert!(!link(&hidden).contains("/ip4/"));
+        assert_eq!(host(&hidden.shell).leaked().unwrap(), 0);
+        reconnects_after_a_restore(hidden, &network);
+    }
+
+    #[test]
+    fn a_tor_only_restore_from_a_mirror_sends_nothing_outside_tor() {
+        let network = TorNetwork::start().unwrap();
+        let new_host = |shell| on(shell, &network, &Arc::new(network.host().unwrap()));
+        let mut shell = new_host(Shell::empty());
+        shell.run_options = options("--no-well-known-hosts --external-address 11.1.0.1");
+        let mirror = mirror_with(shell);
+        let code = &code(&mirror.shell);
+        let (phrases, shell) = Phrases::create();
+        let mut shell = new_host(shell);
+        shell.run_options = options("--no-tox --no-well-known-hosts");
+        let user = Node::of(shell);
+        user.post(&["Before"]);
+        user.shell.run(&["host", "add", code]).ok();
+        user.shell.run(&["host", "backup"]).ok();
+
+        let shell = on(
+            Shell::empty(),
+            &network,
+            &Arc::new(network.sealed_host().unwrap()),
+        );
+        shell
+            .run_with(
+                &["restore", "--mnemonic", "-", "--tor-only", "--mirror", code],
+                &phrases.recovery,
+            )
+            .ok();
+        assert!(shell.run(&["timeline"]).ok().contains("Before"));
+        assert_eq!(host(&shell).leaked().unwrap(), 0);
+    }
 }

@@ -84,52 +84,6 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
     refused(&ada.account, "blocked");
 }
 
-#[test]
-fn suggestions_have_names_and_reasons() {
-    let me = Node::in_process(Shell::new());
-    let [ada, bea, cy, star, near, fan] =
-        ["Ada", "Bea", "Cy", "Star", "Near", "Fan"].map(|name| named(&me, name));
-    for friend in [&ada, &bea, &cy] {
-        friend.follow(&star.account, &star);
-        me.follow(&friend.account, friend);
-    }
-    bea.follow(&near.account, &near);
-    me.post(&["Hello"]);
-    fan.follow(&me.account, &me);
-    let summary = |one: &Value| {
-        format!(
-            "{} {} {} {}",
-            text(&one["group"]),
-            text(&one["display_name"]),
-            one["followers"],
-            one["follows_you"]
-        )
-    };
-    until("the suggestions", || {
-        let all = me.shell.json(&["people"]);
-        schema::holds("people", &all);
-        list(&all).iter().map(summary).eq([
-            "mutual Near 1 false",
-            "mutual Fan 0 true",
-            "popular Star 3 false",
-        ])
-    });
-    let guest = Guest::enter(&me.app);
-    let page = guest.visit("/people").replace(['\u{2068}', '\u{2069}'], "");
-    for words in [
-        "Near",
-        "Followed by Bea",
-        "Follows you",
-        "Star",
-        "Followed by 3 people you follow",
-    ] {
-        assert!(page.contains(words), "{words}");
-    }
-    guest.send("/do/mute", &[("account", &star.account)]);
-    let listed = Program::new(&guest, &[("name", "test")]).json("GET /api/v1/people", "", "");
-    assert_eq!(list(&listed).len(), 2);
-}
-
 /// Shares a list in the app, and returns the pack. The list also has a quiet follow.
 fn share_list(ada: &Node, members: &[String], later_posts: usize) -> Value {
     ada.shell.run(&["follow", STRANGER, "--quiet"]).ok();
@@ -169,12 +123,6 @@ fn share_list(ada: &Node, members: &[String], later_posts: usize) -> Value {
 #[test]
 fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
     share_and_follow_list(5, 1);
-}
-
-#[test]
-fn a_list_of_99_is_followed_from_the_archive() {
-    // The live page has at most 305 posts.
-    share_and_follow_list(99, 310);
 }
 
 fn share_and_follow_list(size: usize, later_posts: usize) {
@@ -233,4 +181,60 @@ fn a_thread_shows_the_user_then_follows_then_strangers() {
         parts.map(|part| page.find(part).unwrap()).is_sorted(),
         "{page}"
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn suggestions_have_names_and_reasons() {
+        let me = Node::in_process(Shell::new());
+        let [ada, bea, cy, star, near, fan] =
+            ["Ada", "Bea", "Cy", "Star", "Near", "Fan"].map(|name| named(&me, name));
+        for friend in [&ada, &bea, &cy] {
+            friend.follow(&star.account, &star);
+            me.follow(&friend.account, friend);
+        }
+        bea.follow(&near.account, &near);
+        me.post(&["Hello"]);
+        fan.follow(&me.account, &me);
+        let summary = |one: &Value| {
+            format!(
+                "{} {} {} {}",
+                text(&one["group"]),
+                text(&one["display_name"]),
+                one["followers"],
+                one["follows_you"]
+            )
+        };
+        until("the suggestions", || {
+            let all = me.shell.json(&["people"]);
+            schema::holds("people", &all);
+            list(&all).iter().map(summary).eq([
+                "mutual Near 1 false",
+                "mutual Fan 0 true",
+                "popular Star 3 false",
+            ])
+        });
+        let guest = Guest::enter(&me.app);
+        let page = guest.visit("/people").replace(['\u{2068}', '\u{2069}'], "");
+        for words in [
+            "Near",
+            "Followed by Bea",
+            "Follows you",
+            "Star",
+            "Followed by 3 people you follow",
+        ] {
+            assert!(page.contains(words), "{words}");
+        }
+        guest.send("/do/mute", &[("account", &star.account)]);
+        let listed = Program::new(&guest, &[("name", "test")]).json("GET /api/v1/people", "", "");
+        assert_eq!(list(&listed).len(), 2);
+    }
+
+    #[test]
+    fn a_list_of_99_is_followed_from_the_archive() {
+        // The live page has at most 305 posts.
+        share_and_follow_list(99, 310);
+    }
 }

@@ -15,65 +15,6 @@ use crate::{
 };
 
 #[test]
-fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
-    let (ada, shell) = Phrases::create();
-    let owner = Node::in_process(shell);
-    let follower = Node::in_process(Shell::new());
-    owner.post(&["Hello"]);
-    follower.follow(&ada.account, &owner);
-    follower.wait_for_feed(&owner);
-    // Anyone can sign a statement with some phrase.
-    let forged = Phrases {
-        account: ada.account.clone(),
-        ..Phrases::create().0
-    };
-    let forger = beside(forged.recover().1, &follower);
-    until("the forger's warning", || {
-        forger
-            .shell
-            .run(&["status"])
-            .ok()
-            .contains("no known record")
-    });
-    assert!(moved(&follower, &ada.account).is_null() && forger.texts(&forger.account).is_empty());
-
-    // The successor commits to the old account in turn.
-    let shell = Shell::empty();
-    shell
-        .run_with(
-            &["init", "--yes", "--mnemonic", "-"],
-            &format!("{}\n{}", ada.successor, ada.recovery),
-        )
-        .ok();
-    let bea = beside(shell, &follower);
-    follower.follow(&bea.account, &bea);
-    follower.wait_for_feed(&bea);
-    let (heir, shell) = ada.recover();
-    let announcer = beside(shell, &follower);
-    until("the move", || {
-        moved(&follower, &ada.account)["successor"] == heir.account
-    });
-    until("the owner's alert", || is_notified(&owner, "recovered"));
-    drop(announcer);
-    let back = Phrases {
-        successor: ada.recovery.clone(),
-        ..heir
-    };
-    let _looper = beside(back.recover().1, &follower);
-    until("the loop", || {
-        moved(&follower, &bea.account)["state"] == "undecided"
-    });
-
-    for (action, state) in [("undo", "undone"), ("trust", "trusted")] {
-        follower.shell.run(&["moves", action, &ada.account]).ok();
-        assert_eq!(moved(&follower, &ada.account)["state"], state);
-        let sent = follower.shell.run(&["message", "send", &ada.account, "Hi"]);
-        assert_eq!(sent.code == 0, action == "trust", "{}", sent.err);
-    }
-    assert!(follower.shell.run(&["timeline"]).ok().contains("Hello"));
-}
-
-#[test]
 fn followers_pass_through_a_chain_of_successors_and_undo_ends_the_follow() {
     let (first, shell) = Phrases::create();
     let (mut owner, follower) = (without_tox(shell), owner::node());
@@ -164,42 +105,6 @@ fn inherits_the_commitment(found: &Node) {
             .ok()
             .contains("successor phrase")
     );
-}
-
-#[test]
-fn without_the_vault_a_denied_device_reads_nothing_and_can_delete_what_it_cannot_read() {
-    let (phrases, shell) = Phrases::create();
-    let ada = Node::in_process(shell);
-    let bea = Node::in_process(Shell::new());
-    for (password, state) in [("wrong", "on"), (PASSWORD, "off")] {
-        Guest::enter(&ada.app).send("/settings/vault", &[("password", password)]);
-        assert_eq!(ada.shell.json(&["vault"])["state"], state);
-    }
-    schema::holds("vault", &ada.shell.json(&["vault", "off"]));
-    befriend(&ada, &bea);
-    let secret = ada.post(&["--audience", "friends", "Secret"]);
-    let second = beside(phrases.restore().1, &ada);
-    until("the alert", || is_notified(&ada, "new_device"));
-    ada.shell
-        .run(&["device", "deny", &owner::device(&second.shell)])
-        .ok();
-    until("the switch", || {
-        second.shell.json(&["vault"])["state"] == "off"
-    });
-    second.shell.run(&["vault", "on"]).ok();
-    until("the alert", || is_notified(&ada, "vault_on"));
-    assert!(!reaches_reader(&ada, &second, "Later"));
-    assert_eq!(second.shell.json(&["friend", "list"]), json!([]));
-
-    let unreadable = second.shell.json(&["friend", "unreadable"]);
-    schema::holds("friend-unreadable", &unreadable);
-    assert_eq!(
-        (list(&unreadable).len(), text(&unreadable[1]["id"])),
-        (2, secret.as_str())
-    );
-    assert!(reads(&bea, &ada.account, "Secret"));
-    second.shell.run(&["delete", "--yes", &secret]).ok();
-    until("the deletion", || !reads(&bea, &ada.account, "Secret"));
 }
 
 /// Three guardians, of whom two are needed, and their codes.
@@ -391,4 +296,105 @@ fn tokens_need_the_right_scope_and_stay_out_of_backups() {
         .status,
         401
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
+        let (ada, shell) = Phrases::create();
+        let owner = Node::in_process(shell);
+        let follower = Node::in_process(Shell::new());
+        owner.post(&["Hello"]);
+        follower.follow(&ada.account, &owner);
+        follower.wait_for_feed(&owner);
+        // Anyone can sign a statement with some phrase.
+        let forged = Phrases {
+            account: ada.account.clone(),
+            ..Phrases::create().0
+        };
+        let forger = beside(forged.recover().1, &follower);
+        until("the forger's warning", || {
+            forger
+                .shell
+                .run(&["status"])
+                .ok()
+                .contains("no known record")
+        });
+        assert!(
+            moved(&follower, &ada.account).is_null() && forger.texts(&forger.account).is_empty()
+        );
+
+        // The successor commits to the old account in turn.
+        let shell = Shell::empty();
+        shell
+            .run_with(
+                &["init", "--yes", "--mnemonic", "-"],
+                &format!("{}\n{}", ada.successor, ada.recovery),
+            )
+            .ok();
+        let bea = beside(shell, &follower);
+        follower.follow(&bea.account, &bea);
+        follower.wait_for_feed(&bea);
+        let (heir, shell) = ada.recover();
+        let announcer = beside(shell, &follower);
+        until("the move", || {
+            moved(&follower, &ada.account)["successor"] == heir.account
+        });
+        until("the owner's alert", || is_notified(&owner, "recovered"));
+        drop(announcer);
+        let back = Phrases {
+            successor: ada.recovery.clone(),
+            ..heir
+        };
+        let _looper = beside(back.recover().1, &follower);
+        until("the loop", || {
+            moved(&follower, &bea.account)["state"] == "undecided"
+        });
+
+        for (action, state) in [("undo", "undone"), ("trust", "trusted")] {
+            follower.shell.run(&["moves", action, &ada.account]).ok();
+            assert_eq!(moved(&follower, &ada.account)["state"], state);
+            let sent = follower.shell.run(&["message", "send", &ada.account, "Hi"]);
+            assert_eq!(sent.code == 0, action == "trust", "{}", sent.err);
+        }
+        assert!(follower.shell.run(&["timeline"]).ok().contains("Hello"));
+    }
+
+    #[test]
+    fn without_the_vault_a_denied_device_reads_nothing_and_can_delete_what_it_cannot_read() {
+        let (phrases, shell) = Phrases::create();
+        let ada = Node::in_process(shell);
+        let bea = Node::in_process(Shell::new());
+        for (password, state) in [("wrong", "on"), (PASSWORD, "off")] {
+            Guest::enter(&ada.app).send("/settings/vault", &[("password", password)]);
+            assert_eq!(ada.shell.json(&["vault"])["state"], state);
+        }
+        schema::holds("vault", &ada.shell.json(&["vault", "off"]));
+        befriend(&ada, &bea);
+        let secret = ada.post(&["--audience", "friends", "Secret"]);
+        let second = beside(phrases.restore().1, &ada);
+        until("the alert", || is_notified(&ada, "new_device"));
+        ada.shell
+            .run(&["device", "deny", &owner::device(&second.shell)])
+            .ok();
+        until("the switch", || {
+            second.shell.json(&["vault"])["state"] == "off"
+        });
+        second.shell.run(&["vault", "on"]).ok();
+        until("the alert", || is_notified(&ada, "vault_on"));
+        assert!(!reaches_reader(&ada, &second, "Later"));
+        assert_eq!(second.shell.json(&["friend", "list"]), json!([]));
+
+        let unreadable = second.shell.json(&["friend", "unreadable"]);
+        schema::holds("friend-unreadable", &unreadable);
+        assert_eq!(
+            (list(&unreadable).len(), text(&unreadable[1]["id"])),
+            (2, secret.as_str())
+        );
+        assert!(reads(&bea, &ada.account, "Secret"));
+        second.shell.run(&["delete", "--yes", &secret]).ok();
+        until("the deletion", || !reads(&bea, &ada.account, "Secret"));
+    }
 }

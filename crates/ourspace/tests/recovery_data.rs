@@ -21,49 +21,6 @@ fn unconfirmed(node: &Node) -> usize {
         .count()
 }
 
-#[test]
-fn restored_friends_get_no_keys_until_the_user_confirms_them() {
-    let mut lost = owner::node();
-    let mut kept = owner::node();
-    let removed = owner::node();
-    befriend(&lost, &kept);
-    removed.follow(&lost.account, &lost);
-    befriend(&lost, &removed);
-    lost.shell.run(&["backup", "a.backup"]).ok();
-    lost.shell.run(&["friend", "remove", &removed.account]).ok();
-    kept.wait_for_feed(&lost);
-    lost.kill();
-    kept.stop();
-
-    let shell = Shell::empty();
-    shell
-        .run(&[
-            "restore",
-            lost.shell.folder().join("a.backup").to_str().unwrap(),
-        ])
-        .ok();
-    // This ends the wait for newer posts, as its timeout does.
-    shell.run(&["publish", "--as-here"]);
-    let posted = shell.run(&["post", "--audience", "friends", "Before the sync"]);
-    assert!(
-        posted.code == 0 && posted.err.contains("may lack recent removals"),
-        "{}",
-        posted.err
-    );
-    kept.start();
-    let restored = beside(shell, &kept);
-    // A follower supplies the removal, but cannot vouch for the rest of the list.
-    until("the removal", || unconfirmed(&restored) == 1);
-    assert!(!reads(&kept, &lost.account, "Before the sync"));
-    restored.shell.run(&["friend", "confirm"]).ok();
-    until("the post", || {
-        reads(&kept, &lost.account, "Before the sync")
-    });
-    restored.dial(&removed);
-    assert!(!reaches_reader(&restored, &removed, "After the sync"));
-    assert!(!reads(&removed, &lost.account, "Before the sync"));
-}
-
 pub(crate) fn overwrite(path: &Path, at: u64, length: usize) {
     fs::File::options()
         .write(true)
@@ -135,53 +92,6 @@ fn a_damaged_file_is_fetched_again_by_its_author_and_by_a_follower() {
 }
 
 #[test]
-fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
-    let (mut ada, bea) = mirrored();
-    let database = ada.shell.home().join("store.db");
-    for (damage, outcome) in [
-        ("header", "copied"),
-        ("posts", "rebuilt"),
-        ("all", "rebuilt"),
-    ] {
-        bea.wait_for_feed(&ada);
-        ada.stop();
-        ourspace_store::Store::open(&ada.shell.home())
-            .unwrap()
-            .empty_log()
-            .unwrap();
-        match damage {
-            "header" => overwrite(&database, 0, 40),
-            "posts" => overwrite_pages(&database, "Theirs"),
-            _ => fs::remove_file(&database).unwrap(),
-        }
-        for command in [&["verify"][..], &["doctor"], &["backup", damage]] {
-            let output = ada.shell.run(command);
-            assert!(
-                output.code != 0 && (output.err + &output.out).contains("ourspace repair"),
-                "{damage}: {command:?}"
-            );
-        }
-        assert_eq!(ada.shell.json(&["repair"])["database"], outcome, "{damage}");
-        ada.start();
-        ada.dial(&bea);
-        until(damage, || {
-            reads(&ada, &ada.account, "Encrypted")
-                && reads(&ada, &bea.account, "Theirs")
-                && ada.shell.json(&["held"])["paused"] == false
-        });
-        assert_eq!(unconfirmed(&ada) > 0, outcome == "rebuilt", "{damage}");
-        ada.shell.run(&["friend", "confirm"]).ok();
-        until("the sound", || ada.shell.run(&["verify"]).code == 0);
-        assert_eq!(
-            conversation(&ada, &bea.account, "text").len(),
-            usize::from(damage != "all")
-        );
-        assert!(reaches_reader(&ada, &bea, damage));
-    }
-    assert!(ada.shell.home().join("damaged-1/store.db").exists());
-}
-
-#[test]
 fn a_damaged_schema_loses_no_table_of_a_new_or_a_restored_database() {
     let new = Shell::new();
     let restored = Shell::empty();
@@ -245,4 +155,98 @@ fn a_second_recovery_learns_that_the_first_successor_phrase_counts() {
         has_banner(&second, "already had a successor phrase")
     });
     assert!(!has_banner(&first, "already had a successor phrase"));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn restored_friends_get_no_keys_until_the_user_confirms_them() {
+        let mut lost = owner::node();
+        let mut kept = owner::node();
+        let removed = owner::node();
+        befriend(&lost, &kept);
+        removed.follow(&lost.account, &lost);
+        befriend(&lost, &removed);
+        lost.shell.run(&["backup", "a.backup"]).ok();
+        lost.shell.run(&["friend", "remove", &removed.account]).ok();
+        kept.wait_for_feed(&lost);
+        lost.kill();
+        kept.stop();
+
+        let shell = Shell::empty();
+        shell
+            .run(&[
+                "restore",
+                lost.shell.folder().join("a.backup").to_str().unwrap(),
+            ])
+            .ok();
+        // This ends the wait for newer posts, as its timeout does.
+        shell.run(&["publish", "--as-here"]);
+        let posted = shell.run(&["post", "--audience", "friends", "Before the sync"]);
+        assert!(
+            posted.code == 0 && posted.err.contains("may lack recent removals"),
+            "{}",
+            posted.err
+        );
+        kept.start();
+        let restored = beside(shell, &kept);
+        // A follower supplies the removal, but cannot vouch for the rest of the list.
+        until("the removal", || unconfirmed(&restored) == 1);
+        assert!(!reads(&kept, &lost.account, "Before the sync"));
+        restored.shell.run(&["friend", "confirm"]).ok();
+        until("the post", || {
+            reads(&kept, &lost.account, "Before the sync")
+        });
+        restored.dial(&removed);
+        assert!(!reaches_reader(&restored, &removed, "After the sync"));
+        assert!(!reads(&removed, &lost.account, "Before the sync"));
+    }
+
+    #[test]
+    fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
+        let (mut ada, bea) = mirrored();
+        let database = ada.shell.home().join("store.db");
+        for (damage, outcome) in [
+            ("header", "copied"),
+            ("posts", "rebuilt"),
+            ("all", "rebuilt"),
+        ] {
+            bea.wait_for_feed(&ada);
+            ada.stop();
+            ourspace_store::Store::open(&ada.shell.home())
+                .unwrap()
+                .empty_log()
+                .unwrap();
+            match damage {
+                "header" => overwrite(&database, 0, 40),
+                "posts" => overwrite_pages(&database, "Theirs"),
+                _ => fs::remove_file(&database).unwrap(),
+            }
+            for command in [&["verify"][..], &["doctor"], &["backup", damage]] {
+                let output = ada.shell.run(command);
+                assert!(
+                    output.code != 0 && (output.err + &output.out).contains("ourspace repair"),
+                    "{damage}: {command:?}"
+                );
+            }
+            assert_eq!(ada.shell.json(&["repair"])["database"], outcome, "{damage}");
+            ada.start();
+            ada.dial(&bea);
+            until(damage, || {
+                reads(&ada, &ada.account, "Encrypted")
+                    && reads(&ada, &bea.account, "Theirs")
+                    && ada.shell.json(&["held"])["paused"] == false
+            });
+            assert_eq!(unconfirmed(&ada) > 0, outcome == "rebuilt", "{damage}");
+            ada.shell.run(&["friend", "confirm"]).ok();
+            until("the sound", || ada.shell.run(&["verify"]).code == 0);
+            assert_eq!(
+                conversation(&ada, &bea.account, "text").len(),
+                usize::from(damage != "all")
+            );
+            assert!(reaches_reader(&ada, &bea, damage));
+        }
+        assert!(ada.shell.home().join("damaged-1/store.db").exists());
+    }
 }

@@ -29,51 +29,6 @@ fn address(node: &Node) -> String {
 }
 
 #[test]
-fn posting_right_after_a_restore_loses_no_data() {
-    let mut lost = Node::new();
-    let ada = lost.account.clone();
-    let ben = Node::new();
-    ben.follow(&ada, &lost);
-    lost.post(&["before"]);
-    let typo = lost.post(&["a mistake"]);
-    lost.shell.run(&["backup", "ada.backup"]).ok();
-    lost.post(&["after"]);
-    lost.shell.run(&["delete", &typo, "--yes"]).ok();
-    until("all of it", || has(&ben, &ada, &["after", "before"]));
-    ben.wait_for_feed(&lost);
-    lost.kill();
-
-    let shell = Shell::empty();
-    let file = lost.shell.folder().join("ada.backup");
-    std::fs::copy(file, shell.folder().join("ada.backup")).unwrap();
-    shell.run(&["restore", "ada.backup"]).ok();
-    shell.run(&["post", "at once"]).ok();
-    let early = shell.run(&["device", "revoke", &address(&lost)]);
-    assert!(
-        early.refused(1).contains("leave your node running"),
-        "{}",
-        early.err
-    );
-    let restored = Node::of(shell);
-    restored.dial(&ben);
-    let all = ["at once", "after", "before"];
-    until("them at a follower", || has(&ben, &ada, &all));
-    until("them at home", || has(&restored, &ada, &all));
-    // A new follower can get the posts from any mirror.
-    let cleo = Node::new();
-    cleo.follow(&ada, &ben);
-    until("them at a new follower", || has(&cleo, &ada, &all));
-    until("the end of the search", || {
-        let revoked = restored.shell.run(&["device", "revoke", &address(&lost)]);
-        revoked.code == 0
-    });
-    restored.post(&["and on"]);
-    until("the newest", || {
-        has(&cleo, &ada, &["and on", "at once", "after", "before"])
-    });
-}
-
-#[test]
 fn revoked_device_changes_are_undone_on_remaining_devices() {
     let mut phone = Node::new();
     let ada = phone.account.clone();
@@ -113,4 +68,53 @@ fn revoked_device_changes_are_undone_on_remaining_devices() {
     until("the newest", || {
         has(&phone, &ada, &["and on", "by the owner", "kept"])
     });
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn posting_right_after_a_restore_loses_no_data() {
+        let mut lost = Node::new();
+        let ada = lost.account.clone();
+        let ben = Node::new();
+        ben.follow(&ada, &lost);
+        lost.post(&["before"]);
+        let typo = lost.post(&["a mistake"]);
+        lost.shell.run(&["backup", "ada.backup"]).ok();
+        lost.post(&["after"]);
+        lost.shell.run(&["delete", &typo, "--yes"]).ok();
+        until("all of it", || has(&ben, &ada, &["after", "before"]));
+        ben.wait_for_feed(&lost);
+        lost.kill();
+
+        let shell = Shell::empty();
+        let file = lost.shell.folder().join("ada.backup");
+        std::fs::copy(file, shell.folder().join("ada.backup")).unwrap();
+        shell.run(&["restore", "ada.backup"]).ok();
+        shell.run(&["post", "at once"]).ok();
+        let early = shell.run(&["device", "revoke", &address(&lost)]);
+        assert!(
+            early.refused(1).contains("leave your node running"),
+            "{}",
+            early.err
+        );
+        let restored = Node::of(shell);
+        restored.dial(&ben);
+        let all = ["at once", "after", "before"];
+        until("them at a follower", || has(&ben, &ada, &all));
+        until("them at home", || has(&restored, &ada, &all));
+        // A new follower can get the posts from any mirror.
+        let cleo = Node::new();
+        cleo.follow(&ada, &ben);
+        until("them at a new follower", || has(&cleo, &ada, &all));
+        until("the end of the search", || {
+            let revoked = restored.shell.run(&["device", "revoke", &address(&lost)]);
+            revoked.code == 0
+        });
+        restored.post(&["and on"]);
+        until("the newest", || {
+            has(&cleo, &ada, &["and on", "at once", "after", "before"])
+        });
+    }
 }

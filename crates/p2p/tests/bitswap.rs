@@ -112,28 +112,6 @@ async fn fetch_tolerates_dishonest_unresponsive_and_slow_providers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_provider_that_dies_in_the_middle_is_replaced() {
-    let (blocks, pieces) = file(128);
-    let pace = Duration::from_millis(5);
-    let first = start(Arc::new(Slow(blocks.clone(), pace))).await;
-    let second = start(Arc::new(Slow(blocks.clone(), pace))).await;
-    let to = Node::empty(Way::Tcp).await;
-    let mut session = to.handle.open(&addresses([&first, &second]));
-    session.want(wants(pieces.iter().copied()));
-    let mut first = Some(first);
-    for at in 0..pieces.len() {
-        next_block(&mut session).await;
-        if at == 20 {
-            first = None;
-        }
-    }
-    assert!(first.is_none());
-    let figures = session.figures();
-    assert_eq!(figures.missing, 0);
-    assert!(figures.duplicates * 20 <= figures.blocks, "{figures:?}");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn canceled_blocks_are_skipped_and_prioritized_ones_arrive_first() {
     let (blocks, pieces) = file(64);
     let pace = Duration::from_millis(20);
@@ -219,19 +197,45 @@ async fn session_reports_missing_blocks_after_node_shutdown() {
     assert_eq!(next(&mut session).await, Arrival::Missing(absent));
 }
 
-/// Small blocks are sent immediately, so the connection looks idle between requests.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn intermittent_requests_keep_the_connection_open() {
-    let (blocks, _) = tree::build(&tree::files(0, 9));
-    let from = Node::with(Way::Tcp, &blocks).await;
-    let to = Node::empty(Way::Tcp).await;
-    let mut session = to.handle.open(&addresses([&from]));
-    for cid in blocks.keys() {
-        session.want(wants([*cid]));
-        next_block(&mut session).await;
-        tokio::time::sleep(Duration::from_secs(1)).await;
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_provider_that_dies_in_the_middle_is_replaced() {
+        let (blocks, pieces) = file(128);
+        let pace = Duration::from_millis(5);
+        let first = start(Arc::new(Slow(blocks.clone(), pace))).await;
+        let second = start(Arc::new(Slow(blocks.clone(), pace))).await;
+        let to = Node::empty(Way::Tcp).await;
+        let mut session = to.handle.open(&addresses([&first, &second]));
+        session.want(wants(pieces.iter().copied()));
+        let mut first = Some(first);
+        for at in 0..pieces.len() {
+            next_block(&mut session).await;
+            if at == 20 {
+                first = None;
+            }
+        }
+        assert!(first.is_none());
+        let figures = session.figures();
+        assert_eq!(figures.missing, 0);
+        assert!(figures.duplicates * 20 <= figures.blocks, "{figures:?}");
     }
-    // Per-peer counters would have been reset by a reconnect.
-    let said = from.handle.traffic();
-    assert_eq!(said, [(to.id.to_string(), from.handle.all_traffic())]);
+
+    /// Small blocks are sent immediately, so the connection looks idle between requests.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn intermittent_requests_keep_the_connection_open() {
+        let (blocks, _) = tree::build(&tree::files(0, 9));
+        let from = Node::with(Way::Tcp, &blocks).await;
+        let to = Node::empty(Way::Tcp).await;
+        let mut session = to.handle.open(&addresses([&from]));
+        for cid in blocks.keys() {
+            session.want(wants([*cid]));
+            next_block(&mut session).await;
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        // Per-peer counters would have been reset by a reconnect.
+        let said = from.handle.traffic();
+        assert_eq!(said, [(to.id.to_string(), from.handle.all_traffic())]);
+    }
 }

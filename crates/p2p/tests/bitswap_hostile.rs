@@ -44,60 +44,6 @@ async fn wait_for_violation(node: &Node, what: impl Fn(&Wrong) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn floods_and_slow_readers_do_not_slow_other_peers() {
-    let (blocks, root) = tree::build(&tree::files(48 << 20, 500));
-    let node = Node::with(Way::Tcp, &blocks).await;
-    let time = async |node: &Node| {
-        let to = Node::empty(Way::Tcp).await;
-        let mut session = to.handle.open(std::slice::from_ref(&node.address));
-        let start = Instant::now();
-        let got = fetch(&mut session, root).await;
-        assert_eq!(got.len(), blocks.len());
-        start.elapsed()
-    };
-    let alone = time(&node).await;
-    // Four attackers repeatedly request everything and read nothing; a fifth requests tens of
-    // thousands of nonexistent blocks at a time.
-    let mut strangers = Vec::new();
-    for n in 0..5usize {
-        let mut stranger = Stranger::dial(&node.address).await;
-        let mut stream = stranger.open(V1_2).await;
-        let message = match n {
-            4 => want(
-                (0..20_000usize).map(|n| Cid::of(Codec::Raw, &n.to_le_bytes())),
-                false,
-            ),
-            _ => want(blocks.keys().copied(), false),
-        };
-        strangers.push(tokio::spawn(async move {
-            while put(&mut stream, &message).await.is_ok() {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-            drop(stranger);
-        }));
-    }
-    let start = Instant::now();
-    while node.handle.served().left_out == 0 {
-        assert!(start.elapsed() < LIMIT, "{:?}", node.handle.served());
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    let beside = time(&node).await;
-    strangers.iter().for_each(|task| task.abort());
-    let alone = alone.max(time(&node).await);
-    // The attackers share our cores, so this only checks that they block no one. The server's unit
-    // tests check exact fairness.
-    let most = alone * 8 + Duration::from_secs(2);
-    assert!(beside < most, "{beside:?}, alone {alone:?}");
-    // A peer that does not read gets no more than the per-peer in-flight limit.
-    let own: usize = blocks.values().map(Vec::len).sum();
-    let strangers = node.handle.served().bytes - 3 * own as u64;
-    assert!(
-        strangers <= 4 * (7 << 20),
-        "{strangers} bytes for the strangers"
-    );
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stalled_reader_is_reported_and_its_queue_dropped() {
     let (blocks, _) = tree::build(&tree::files(32 << 20, 0));
     let limits = Limits {
@@ -183,5 +129,63 @@ async fn older_protocol_versions_are_served() {
         assert_eq!(message.blocks[0].data.as_ref(), bytes, "{version}");
         assert!(message.blocks[0].v0, "{version}");
         assert_eq!(message.presences.len(), usize::from(version == V1_2));
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn floods_and_slow_readers_do_not_slow_other_peers() {
+        let (blocks, root) = tree::build(&tree::files(48 << 20, 500));
+        let node = Node::with(Way::Tcp, &blocks).await;
+        let time = async |node: &Node| {
+            let to = Node::empty(Way::Tcp).await;
+            let mut session = to.handle.open(std::slice::from_ref(&node.address));
+            let start = Instant::now();
+            let got = fetch(&mut session, root).await;
+            assert_eq!(got.len(), blocks.len());
+            start.elapsed()
+        };
+        let alone = time(&node).await;
+        // Four attackers repeatedly request everything and read nothing; a fifth requests tens of
+        // thousands of nonexistent blocks at a time.
+        let mut strangers = Vec::new();
+        for n in 0..5usize {
+            let mut stranger = Stranger::dial(&node.address).await;
+            let mut stream = stranger.open(V1_2).await;
+            let message = match n {
+                4 => want(
+                    (0..20_000usize).map(|n| Cid::of(Codec::Raw, &n.to_le_bytes())),
+                    false,
+                ),
+                _ => want(blocks.keys().copied(), false),
+            };
+            strangers.push(tokio::spawn(async move {
+                while put(&mut stream, &message).await.is_ok() {
+                    tokio::time::sleep(Duration::from_millis(5)).await;
+                }
+                drop(stranger);
+            }));
+        }
+        let start = Instant::now();
+        while node.handle.served().left_out == 0 {
+            assert!(start.elapsed() < LIMIT, "{:?}", node.handle.served());
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        let beside = time(&node).await;
+        strangers.iter().for_each(|task| task.abort());
+        let alone = alone.max(time(&node).await);
+        // The attackers share our cores, so this only checks that they block no one. The server's unit
+        // tests check exact fairness.
+        let most = alone * 8 + Duration::from_secs(2);
+        assert!(beside < most, "{beside:?}, alone {alone:?}");
+        // A peer that does not read gets no more than the per-peer in-flight limit.
+        let own: usize = blocks.values().map(Vec::len).sum();
+        let strangers = node.handle.served().bytes - 3 * own as u64;
+        assert!(
+            strangers <= 4 * (7 << 20),
+            "{strangers} bytes for the strangers"
+        );
     }
 }

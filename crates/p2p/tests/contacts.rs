@@ -15,35 +15,6 @@ fn entry(key: DhtKey, owner: usize) -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn entries_go_to_the_closest_nodes_and_are_found_without_their_publishers() {
-    let mut nodes = net(24, 20).await;
-    let key = [1; 32];
-    quiet(&nodes).await;
-    let mut entries = [entry(key, 0), entry(key, 1)];
-    for one in &entries {
-        assert_eq!(
-            ContactDht::put(&nodes.pop().unwrap().node, key, one.clone()).await,
-            10
-        );
-    }
-    entries.sort();
-    for reader in nodes.iter().step_by(11) {
-        let found = reader.node.get(key).await;
-        let (found, holders): (Vec<_>, Vec<_>) = found.entries.into_iter().unzip();
-        assert_eq!(found, entries);
-        assert!(
-            holders.iter().all(|holders| (5..=10).contains(holders)),
-            "{holders:?}"
-        );
-    }
-    let nothing = nodes[0].node.get([2; 32]).await;
-    assert!(
-        nothing.entries.is_empty() && nothing.responses >= 10,
-        "{nothing:?}"
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_flood_is_dropped_and_other_peers_are_still_served() {
     let nodes = net(3, 20).await;
     let [target, flooder, honest] = &nodes[..] else {
@@ -64,4 +35,37 @@ async fn a_flood_is_dropped_and_other_peers_are_still_served() {
         (4, 12)
     );
     assert_eq!(ContactDht::put(&honest.node, key, entry(key, 99)).await, 2);
+}
+
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn entries_go_to_the_closest_nodes_and_are_found_without_their_publishers() {
+        let mut nodes = net(24, 20).await;
+        let key = [1; 32];
+        quiet(&nodes).await;
+        let mut entries = [entry(key, 0), entry(key, 1)];
+        for one in &entries {
+            assert_eq!(
+                ContactDht::put(&nodes.pop().unwrap().node, key, one.clone()).await,
+                10
+            );
+        }
+        entries.sort();
+        for reader in nodes.iter().step_by(11) {
+            let found = reader.node.get(key).await;
+            let (found, holders): (Vec<_>, Vec<_>) = found.entries.into_iter().unzip();
+            assert_eq!(found, entries);
+            assert!(
+                holders.iter().all(|holders| (5..=10).contains(holders)),
+                "{holders:?}"
+            );
+        }
+        let nothing = nodes[0].node.get([2; 32]).await;
+        assert!(
+            nothing.entries.is_empty() && nothing.responses >= 10,
+            "{nothing:?}"
+        );
+    }
 }

@@ -170,34 +170,6 @@ fn changes() -> impl Strategy<Value = Changes> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
 
-    /// Applies the changes in order, in reverse, twice and as one batch.
-    #[test]
-    fn every_history_gives_the_same_tree(all in vec(changes(), 1..14)) {
-        let forward = Feed::of(&all);
-
-        let mut reversed = all.clone();
-        reversed.reverse();
-        prop_assert_eq!(differences(&forward, &Feed::of(&reversed)), NONE);
-
-        let mut again = forward.clone();
-        for changes in &all {
-            again.apply(changes);
-        }
-        prop_assert_eq!(differences(&forward, &again), NONE);
-
-        let mut whole = Changes::default();
-        for changes in &all {
-            whole.items.extend(changes.items.clone());
-            whole.tombstones.extend(&changes.tombstones);
-        }
-        let mut at_once = Feed::of(&[whole]);
-        for changes in &all {
-            let rest = Changes { items: vec![], tombstones: vec![], ..changes.clone() };
-            at_once.apply(&rest);
-        }
-        prop_assert_eq!(differences(&forward, &at_once), NONE);
-    }
-
     /// Each device applies its own changes, then the other's.
     #[test]
     fn two_devices_agree(ours in vec(changes(), 0..8), theirs in vec(changes(), 0..8)) {
@@ -239,5 +211,41 @@ proptest! {
         let mut tree = feed.tree;
         tree.retain(|path, _| !path.starts_with("media/"));
         prop_assert_eq!(tree, files);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
+
+        /// Applies the changes in order, in reverse, twice and as one batch.
+        #[test]
+        fn every_history_gives_the_same_tree(all in vec(changes(), 1..14)) {
+            let forward = Feed::of(&all);
+
+            let mut reversed = all.clone();
+            reversed.reverse();
+            prop_assert_eq!(differences(&forward, &Feed::of(&reversed)), NONE);
+
+            let mut again = forward.clone();
+            for changes in &all {
+                again.apply(changes);
+            }
+            prop_assert_eq!(differences(&forward, &again), NONE);
+
+            let mut whole = Changes::default();
+            for changes in &all {
+                whole.items.extend(changes.items.clone());
+                whole.tombstones.extend(&changes.tombstones);
+            }
+            let mut at_once = Feed::of(&[whole]);
+            for changes in &all {
+                let rest = Changes { items: vec![], tombstones: vec![], ..changes.clone() };
+                at_once.apply(&rest);
+            }
+            prop_assert_eq!(differences(&forward, &at_once), NONE);
+        }
     }
 }

@@ -258,32 +258,6 @@ fn a_lookup_in_a_large_network_takes_a_fourth_path() {
 }
 
 #[test]
-fn forty_sybils_hide_nothing_among_134_million_nodes() {
-    let mut network = Network::new(27);
-    let center = Position::of(&network.key());
-    network.sybils = (1..=40)
-        .map(|number| Position(center.0 ^ number << 80))
-        .collect();
-    network.faults = network
-        .sybils
-        .iter()
-        .map(|one| (*one, Fault::Lying))
-        .collect();
-    assert!(
-        network
-            .put(&mut network.client(0), NEW)
-            .outcome
-            .searched_region
-    );
-    for seed in 1..20 {
-        for known in [None, Some(OLD)] {
-            let run = network.look_up(&mut network.client(seed), known);
-            assert_eq!(run.newest, Some(NEW), "{seed}: {:?}", run.outcome);
-        }
-    }
-}
-
-#[test]
 fn a_check_finds_the_record_although_all_remembered_nodes_fail_it() {
     for fault in [Fault::Silent, Fault::Slow, Fault::Lying] {
         for seed in 1..20 {
@@ -344,5 +318,35 @@ fn invented_referrals_cannot_use_up_a_routine_lookup() {
             Some(NEW),
             "{seed}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn forty_sybils_hide_nothing_among_134_million_nodes() {
+        let mut network = Network::new(27);
+        let center = Position::of(&network.key());
+        network.sybils = (1..=40)
+            .map(|number| Position(center.0 ^ number << 80))
+            .collect();
+        network.faults = network
+            .sybils
+            .iter()
+            .map(|one| (*one, Fault::Lying))
+            .collect();
+        assert!(
+            network
+                .put(&mut network.client(0), NEW)
+                .outcome
+                .searched_region
+        );
+        for seed in 1..20 {
+            for known in [None, Some(OLD)] {
+                let run = network.look_up(&mut network.client(seed), known);
+                assert_eq!(run.newest, Some(NEW), "{seed}: {:?}", run.outcome);
+            }
+        }
     }
 }

@@ -208,37 +208,6 @@ fn newsboat_keeps_every_item() {
     }
 }
 
-#[test]
-fn gpodder_lists_and_downloads_the_episodes() {
-    let site = Site::new();
-    let server = WebHost::start(site.path()).unwrap();
-    site.write_absolute(&server.url);
-    let home = TempDir::new().unwrap();
-    let gpo = |arguments: &[&str]| {
-        run(Command::new("gpo")
-            .env("GPODDER_HOME", home.path())
-            .env("GPODDER_DOWNLOAD_DIR", home.path().join("downloads"))
-            .env("HOME", home.path())
-            .args(arguments))
-    };
-    let feed = format!("{}absolute.xml", server.url);
-    gpo(&["subscribe", &feed, "Ada"]);
-    let episodes = gpo(&["episodes", &feed]);
-    for title in ["Recorded through the open window.", "The workshop, moving."] {
-        assert!(episodes.contains(title), "{title}: {episodes}");
-    }
-    gpo(&["download", &feed]);
-    let mut files = Vec::new();
-    collect(&home.path().join("downloads"), &mut files);
-    for media in [&site.media.sound, &site.media.video] {
-        assert!(
-            files.contains(&media.bytes),
-            "{} was not downloaded",
-            media.file().path
-        );
-    }
-}
-
 fn collect(folder: &Path, files: &mut Vec<Vec<u8>>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -324,21 +293,56 @@ fn attacked() -> Site {
     site
 }
 
-#[test]
-fn chromium_shows_the_feed_with_and_without_xslt() {
-    let site = Site::new();
-    assert_no_complaint(&browse(&site, "chromium"));
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn firefox_shows_the_feed() {
-    let site = Site::new();
-    assert_no_complaint(&browse(&site, "firefox"));
-}
+    #[test]
+    fn gpodder_lists_and_downloads_the_episodes() {
+        let site = Site::new();
+        let server = WebHost::start(site.path()).unwrap();
+        site.write_absolute(&server.url);
+        let home = TempDir::new().unwrap();
+        let gpo = |arguments: &[&str]| {
+            run(Command::new("gpo")
+                .env("GPODDER_HOME", home.path())
+                .env("GPODDER_DOWNLOAD_DIR", home.path().join("downloads"))
+                .env("HOME", home.path())
+                .args(arguments))
+        };
+        let feed = format!("{}absolute.xml", server.url);
+        gpo(&["subscribe", &feed, "Ada"]);
+        let episodes = gpo(&["episodes", &feed]);
+        for title in ["Recorded through the open window.", "The workshop, moving."] {
+            assert!(episodes.contains(title), "{title}: {episodes}");
+        }
+        gpo(&["download", &feed]);
+        let mut files = Vec::new();
+        collect(&home.path().join("downloads"), &mut files);
+        for media in [&site.media.sound, &site.media.video] {
+            assert!(
+                files.contains(&media.bytes),
+                "{} was not downloaded",
+                media.file().path
+            );
+        }
+    }
 
-#[test]
-fn no_attack_runs_in_a_browser() {
-    let site = attacked();
-    assert!(site.sample.items.len() > 80);
-    assert_no_complaint(&browse(&site, "attacked"));
+    #[test]
+    fn chromium_shows_the_feed_with_and_without_xslt() {
+        let site = Site::new();
+        assert_no_complaint(&browse(&site, "chromium"));
+    }
+
+    #[test]
+    fn firefox_shows_the_feed() {
+        let site = Site::new();
+        assert_no_complaint(&browse(&site, "firefox"));
+    }
+
+    #[test]
+    fn no_attack_runs_in_a_browser() {
+        let site = attacked();
+        assert!(site.sample.items.len() > 80);
+        assert_no_complaint(&browse(&site, "attacked"));
+    }
 }

@@ -186,41 +186,6 @@ fn file_cids_match_helia() {
 }
 
 #[test]
-fn flat_directory_cids_match_helia() {
-    let flat = |count: u32| {
-        folder(
-            (0..count)
-                .map(|at| file(format!("{at}.txt"), at as usize % 300, at))
-                .collect(),
-        )
-    };
-    let mut jobs = vec![flat(1), flat(10), flat(4_500), flat(5_000), flat(20_000)];
-    // 4,765 links of 55 bytes and 4 bytes of data. The last name puts the size one byte below, at,
-    // or one byte above the limit.
-    for last in [20, 21, 22] {
-        let mut files: Vec<_> = (0..4_765u32)
-            .map(|at| file(format!("name-{at:06}"), 1, at))
-            .collect();
-        files.push(file("z".repeat(last), 1, 0));
-        jobs.push(folder(files));
-    }
-    let names = [
-        "a",
-        "a-b",
-        "a.b",
-        "B",
-        "Zürich.md",
-        "日本語",
-        "😀.webp",
-        "%41",
-        "a b",
-        "...",
-    ];
-    jobs.push(folder(names.iter().map(|name| file(*name, 3, 1)).collect()));
-    compare(&jobs);
-}
-
-#[test]
 fn nested_directory_cids_match_helia() {
     let mut files = Vec::new();
     for at in 0..2_500u32 {
@@ -243,28 +208,67 @@ fn nested_directory_cids_match_helia() {
     compare(&[folder(files)]);
 }
 
-/// Helia's importer ignores links to subdirectories when deciding whether to shard (it has no CIDs
-/// for them yet), and emits one block of any size. Its file system API does count them, and shards
-/// at the same size as we do.
-#[test]
-fn folders_of_folders_are_sharded_by_size() {
-    let path = |at: u32| format!("{at:08}/index.html");
-    let folders =
-        |count: u32| -> Vec<File> { (0..count).map(|at| file(path(at), 20, at)).collect() };
-    // Each link has 52 bytes: 5,041 of them and 4 of data make 262,136 bytes.
-    let counts = [5_041, 5_042];
-    let jobs = counts.map(|count| Job {
-        then: Some(Then {
-            name: format!("{:08}", count - 1),
-            files: vec![file("index.html", 20, count - 1)],
-        }),
-        ..folder(folders(count - 1))
-    });
-    for (count, theirs) in counts.into_iter().zip(helia(&jobs)) {
-        let (ours, blocks) = tree(&folders(count));
-        assert_eq!(ours.cid, theirs.cid, "{count} folders");
-        // One block per subdirectory plus one for the parent, or more if it is sharded.
-        let sharded = count == 5_042;
-        assert_eq!(blocks > count as usize + 1, sharded, "{count} folders");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn flat_directory_cids_match_helia() {
+        let flat = |count: u32| {
+            folder(
+                (0..count)
+                    .map(|at| file(format!("{at}.txt"), at as usize % 300, at))
+                    .collect(),
+            )
+        };
+        let mut jobs = vec![flat(1), flat(10), flat(4_500), flat(5_000), flat(20_000)];
+        // 4,765 links of 55 bytes and 4 bytes of data. The last name puts the size one byte below, at,
+        // or one byte above the limit.
+        for last in [20, 21, 22] {
+            let mut files: Vec<_> = (0..4_765u32)
+                .map(|at| file(format!("name-{at:06}"), 1, at))
+                .collect();
+            files.push(file("z".repeat(last), 1, 0));
+            jobs.push(folder(files));
+        }
+        let names = [
+            "a",
+            "a-b",
+            "a.b",
+            "B",
+            "Zürich.md",
+            "日本語",
+            "😀.webp",
+            "%41",
+            "a b",
+            "...",
+        ];
+        jobs.push(folder(names.iter().map(|name| file(*name, 3, 1)).collect()));
+        compare(&jobs);
+    }
+
+    /// Helia's importer ignores links to subdirectories when deciding whether to shard (it has no CIDs
+    /// for them yet), and emits one block of any size. Its file system API does count them, and shards
+    /// at the same size as we do.
+    #[test]
+    fn folders_of_folders_are_sharded_by_size() {
+        let path = |at: u32| format!("{at:08}/index.html");
+        let folders =
+            |count: u32| -> Vec<File> { (0..count).map(|at| file(path(at), 20, at)).collect() };
+        // Each link has 52 bytes: 5,041 of them and 4 of data make 262,136 bytes.
+        let counts = [5_041, 5_042];
+        let jobs = counts.map(|count| Job {
+            then: Some(Then {
+                name: format!("{:08}", count - 1),
+                files: vec![file("index.html", 20, count - 1)],
+            }),
+            ..folder(folders(count - 1))
+        });
+        for (count, theirs) in counts.into_iter().zip(helia(&jobs)) {
+            let (ours, blocks) = tree(&folders(count));
+            assert_eq!(ours.cid, theirs.cid, "{count} folders");
+            // One block per subdirectory plus one for the parent, or more if it is sharded.
+            let sharded = count == 5_042;
+            assert_eq!(blocks > count as usize + 1, sharded, "{count} folders");
+        }
     }
 }

@@ -199,43 +199,6 @@ fn compare(a: &dyn FeedState, b: &dyn FeedState, keys: &[ItemKey]) {
     assert_eq!(a.follows().unwrap(), b.follows().unwrap());
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(96))]
-    #[test]
-    fn database_matches_the_in_memory_model(
-        changes in proptest::collection::vec((any::<bool>(), proptest::collection::vec(op(), 1..12)), 1..6),
-        keys in proptest::collection::vec(key(), 1..4),
-    ) {
-        let home = tempfile::tempdir().unwrap();
-        let ours = Account([1; 20]);
-        let other = Account([2; 20]);
-        let mut model = MemoryState::new();
-        let store = Store::open(home.path()).unwrap();
-        for (keep, ops) in &changes {
-            let mut next = model.clone();
-            let result = store.write(|w| {
-                let mut feed = w.feed(ours)?;
-                let mut elsewhere = w.feed(other)?;
-                for op in ops {
-                    assert_eq!(apply(&mut feed, op), apply(&mut next, op));
-                    apply(&mut elsewhere, op);
-                }
-                compare(&feed, &next, &keys);
-                if *keep { Ok(()) } else { Err(StoreError::ReadersOnly) }
-            });
-            prop_assert_eq!(result.is_ok(), *keep);
-            if *keep {
-                model = next;
-            }
-            compare(&store.read().unwrap().feed(ours).unwrap(), &model, &keys);
-        }
-        drop(store);
-        let store = Store::open(home.path()).unwrap();
-        compare(&store.read().unwrap().feed(ours).unwrap(), &model, &keys);
-        compare(&store.read().unwrap().feed(other).unwrap(), &model, &keys);
-    }
-}
-
 #[test]
 fn snapshot_is_read_only_and_isolated() {
     let home = tempfile::tempdir().unwrap();
@@ -333,4 +296,45 @@ fn timeline_paginates_newest_first() {
             .unwrap()
             .is_empty()
     );
+}
+
+mod slow {
+    use super::*;
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(96))]
+        #[test]
+        fn database_matches_the_in_memory_model(
+            changes in proptest::collection::vec((any::<bool>(), proptest::collection::vec(op(), 1..12)), 1..6),
+            keys in proptest::collection::vec(key(), 1..4),
+        ) {
+            let home = tempfile::tempdir().unwrap();
+            let ours = Account([1; 20]);
+            let other = Account([2; 20]);
+            let mut model = MemoryState::new();
+            let store = Store::open(home.path()).unwrap();
+            for (keep, ops) in &changes {
+                let mut next = model.clone();
+                let result = store.write(|w| {
+                    let mut feed = w.feed(ours)?;
+                    let mut elsewhere = w.feed(other)?;
+                    for op in ops {
+                        assert_eq!(apply(&mut feed, op), apply(&mut next, op));
+                        apply(&mut elsewhere, op);
+                    }
+                    compare(&feed, &next, &keys);
+                    if *keep { Ok(()) } else { Err(StoreError::ReadersOnly) }
+                });
+                prop_assert_eq!(result.is_ok(), *keep);
+                if *keep {
+                    model = next;
+                }
+                compare(&store.read().unwrap().feed(ours).unwrap(), &model, &keys);
+            }
+            drop(store);
+            let store = Store::open(home.path()).unwrap();
+            compare(&store.read().unwrap().feed(ours).unwrap(), &model, &keys);
+            compare(&store.read().unwrap().feed(other).unwrap(), &model, &keys);
+        }
+    }
 }

@@ -7,4 +7,4 @@ mod support;
 
 // Tests. Modules named `peers_*` need third-party programs.
 mod meeting;
-mod peers_libtorrent;
+mod peers_libtorrent_slow;

@@ -31,45 +31,6 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn eth_account_opens_our_key_store() {
-    let key = SecretKey::from_bytes(&secret(1)).unwrap();
-    let json = keystore::encrypt(&key, "Straße 🐎").unwrap();
-    let file: Value = serde_json::from_slice(&json).unwrap();
-    let answer = python(
-        "from eth_account import Account\n\
-         key = Account.decrypt(asked['file'], asked['password'])\n\
-         try:\n    Account.decrypt(asked['file'], 'wrong')\n    wrong = True\n\
-         except ValueError:\n    wrong = False\n\
-         json.dump(['0x' + bytes(key).hex(), wrong], sys.stdout)",
-        &json!({"file": file, "password": "Straße 🐎"}),
-    );
-    assert_eq!(answer, json!([hex(&secret(1)), false]));
-}
-
-#[test]
-fn we_open_eth_accounts_key_stores() {
-    let files = python(
-        "from eth_account import Account\n\
-         json.dump([Account.encrypt(asked['secret'], asked['password'], kdf=kdf)\n\
-         \x20   for kdf in ('scrypt', 'pbkdf2')], sys.stdout)",
-        &json!({"secret": hex(&secret(2)), "password": "Straße 🐎"}),
-    );
-    let expected = SecretKey::from_bytes(&secret(2)).unwrap().address();
-    for (file, kdf) in files.as_array().unwrap().iter().zip(["scrypt", "pbkdf2"]) {
-        assert_eq!(file["crypto"]["kdf"], kdf);
-        let json = file.to_string();
-        assert_eq!(
-            keystore::stated_address(json.as_bytes()).unwrap(),
-            Some(expected)
-        );
-        let key = keystore::decrypt(json.as_bytes(), "Straße 🐎").unwrap();
-        assert_eq!(key.address(), expected);
-        let wrong = keystore::decrypt(json.as_bytes(), "Strasse").unwrap_err();
-        assert!(matches!(wrong, keystore::KeystoreError::WrongPassword));
-    }
-}
-
-#[test]
 fn eth_account_derives_the_same_account_from_a_phrase() {
     let lists: Vec<Mnemonic> = (0..20)
         .map(|at| {
@@ -136,5 +97,48 @@ fn eth_account_signs_the_same_bytes() {
             signed.signature,
             key.sign_digest(&grant.signing_hash(signed.scheme))
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn eth_account_opens_our_key_store() {
+        let key = SecretKey::from_bytes(&secret(1)).unwrap();
+        let json = keystore::encrypt(&key, "Straße 🐎").unwrap();
+        let file: Value = serde_json::from_slice(&json).unwrap();
+        let answer = python(
+            "from eth_account import Account\n\
+         key = Account.decrypt(asked['file'], asked['password'])\n\
+         try:\n    Account.decrypt(asked['file'], 'wrong')\n    wrong = True\n\
+         except ValueError:\n    wrong = False\n\
+         json.dump(['0x' + bytes(key).hex(), wrong], sys.stdout)",
+            &json!({"file": file, "password": "Straße 🐎"}),
+        );
+        assert_eq!(answer, json!([hex(&secret(1)), false]));
+    }
+
+    #[test]
+    fn we_open_eth_accounts_key_stores() {
+        let files = python(
+            "from eth_account import Account\n\
+         json.dump([Account.encrypt(asked['secret'], asked['password'], kdf=kdf)\n\
+         \x20   for kdf in ('scrypt', 'pbkdf2')], sys.stdout)",
+            &json!({"secret": hex(&secret(2)), "password": "Straße 🐎"}),
+        );
+        let expected = SecretKey::from_bytes(&secret(2)).unwrap().address();
+        for (file, kdf) in files.as_array().unwrap().iter().zip(["scrypt", "pbkdf2"]) {
+            assert_eq!(file["crypto"]["kdf"], kdf);
+            let json = file.to_string();
+            assert_eq!(
+                keystore::stated_address(json.as_bytes()).unwrap(),
+                Some(expected)
+            );
+            let key = keystore::decrypt(json.as_bytes(), "Straße 🐎").unwrap();
+            assert_eq!(key.address(), expected);
+            let wrong = keystore::decrypt(json.as_bytes(), "Strasse").unwrap_err();
+            assert!(matches!(wrong, keystore::KeystoreError::WrongPassword));
+        }
     }
 }

@@ -146,28 +146,32 @@ fn three_libraries_sign_the_same_bytes() {
     }
 }
 
-#[test]
-fn ethers_and_ox_open_our_key_store() {
-    let secret = keccak256(b"ours");
-    let key = SecretKey::from_bytes(&secret).unwrap();
-    let json = keystore::encrypt(&key, "correct horse").unwrap();
-    let file: Value = serde_json::from_slice(&json).unwrap();
-    let answer = node(OPENERS, &json!({"file": file, "password": "correct horse"}));
-    assert_eq!(answer, json!([hex(&secret), hex(&secret), "refused"]));
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn we_open_the_key_stores_of_ethers_and_ox() {
-    let secret = keccak256(b"theirs");
-    let password = "correct horse Straße";
-    let files = node(
-        SEALERS,
-        &json!({"secret": hex(&secret), "password": password}),
-    );
-    let expected = SecretKey::from_bytes(&secret).unwrap().address();
-    assert_eq!(files.as_array().unwrap().len(), 3);
-    for file in files.as_array().unwrap() {
-        let key = keystore::decrypt(file.to_string().as_bytes(), password).unwrap();
-        assert_eq!(key.address(), expected);
+    #[test]
+    fn ethers_and_ox_open_our_key_store() {
+        let secret = keccak256(b"ours");
+        let key = SecretKey::from_bytes(&secret).unwrap();
+        let json = keystore::encrypt(&key, "correct horse").unwrap();
+        let file: Value = serde_json::from_slice(&json).unwrap();
+        let answer = node(OPENERS, &json!({"file": file, "password": "correct horse"}));
+        assert_eq!(answer, json!([hex(&secret), hex(&secret), "refused"]));
+    }
+
+    #[test]
+    fn we_open_the_key_stores_of_ethers_and_ox() {
+        let secret = keccak256(b"theirs");
+        let password = "correct horse Straße";
+        let files = node(
+            SEALERS,
+            &json!({"secret": hex(&secret), "password": password}),
+        );
+        let expected = SecretKey::from_bytes(&secret).unwrap().address();
+        assert_eq!(files.as_array().unwrap().len(), 3);
+        for file in files.as_array().unwrap() {
+            let key = keystore::decrypt(file.to_string().as_bytes(), password).unwrap();
+            assert_eq!(key.address(), expected);
+        }
     }
 }

@@ -79,7 +79,7 @@ fn metadata() -> Result<Metadata> {
 }
 
 #[cfg(test)]
-mod tests {
+mod slow {
     #[test]
     fn the_tree_is_tidy() {
         let complaints = super::complaints().unwrap();

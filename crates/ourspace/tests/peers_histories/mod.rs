@@ -175,53 +175,6 @@ fn a_scheduled_post_does_not_reach_a_friend_whom_another_device_has_removed() {
 }
 
 #[test]
-fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() {
-    assert_eq!(check(COPY_AMONG_STALE_PEERS).withheld, 2);
-}
-
-#[test]
-fn a_copy_is_replaced_and_the_new_device_merges_its_lost_history() {
-    check(COPY_THAT_IS_REPLACED);
-}
-
-#[test]
-fn a_copy_passes_a_removal_on_to_the_other_device() {
-    assert_eq!(check(REMOVAL_ON_A_COPY).withheld, 1);
-}
-
-#[test]
-fn a_copy_passes_on_a_removal_that_was_never_announced() {
-    assert_eq!(check(REMOVAL_BEFORE_A_COPY).withheld, 1);
-}
-
-#[test]
-fn a_copy_gets_its_lost_history_from_the_other_device_and_may_post() {
-    assert_eq!(check(COPY_WHOSE_FORK_IS_MERGED).withheld, 2);
-}
-
-#[test]
-fn a_copy_does_not_reopen_a_revoked_link() {
-    assert_eq!(check(COPY_WITH_A_REVOKED_LINK).joined, 1);
-}
-
-#[test]
-fn a_copy_does_not_let_a_banned_member_back_in() {
-    let outcome = check(COPY_FROM_BEFORE_A_BAN);
-    assert!(outcome.kept_from_banned >= 3, "{outcome:?}");
-}
-
-#[test]
-fn a_copy_does_not_replace_a_newer_backup() {
-    let outcome = check(COPY_UNDER_A_NEWER_BACKUP);
-    assert!(outcome.restored >= 3, "{outcome:?}");
-}
-
-#[test]
-fn a_command_leaves_what_it_announces_on_the_mirror() {
-    assert_eq!(check(REMOVAL_BY_COMMANDS).withheld, 4);
-}
-
-#[test]
 fn what_was_called_safe_comes_back() {
     let outcome = check(LOST_WHEN_SAFE);
     assert!(outcome.restored >= 3, "{outcome:?}");
@@ -259,13 +212,64 @@ macro_rules! seeds {
     };
 }
 
-seeds! { more_seeds: from_1 from_5 from_9 from_13 from_17 from_21 }
+seeds! { more_seeds_slow: from_1 from_5 from_9 from_13 from_17 from_21 }
 
 // These take over an hour, and have a profile of their own in `.config/nextest.toml`.
 seeds! {
-    many_seeds:
+    many_seeds_slow:
     from_25 from_29 from_33 from_37 from_41 from_45 from_49 from_53 from_57 from_61 from_65
     from_69 from_73 from_77 from_81 from_85 from_89 from_93 from_97 from_101 from_105 from_109
     from_113 from_117 from_121 from_125 from_129 from_133 from_137 from_141 from_145 from_149 from_153
     from_157 from_161 from_165 from_169 from_173 from_177 from_181 from_185 from_189 from_193 from_197
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() {
+        assert_eq!(check(COPY_AMONG_STALE_PEERS).withheld, 2);
+    }
+
+    #[test]
+    fn a_copy_is_replaced_and_the_new_device_merges_its_lost_history() {
+        check(COPY_THAT_IS_REPLACED);
+    }
+
+    #[test]
+    fn a_copy_passes_a_removal_on_to_the_other_device() {
+        assert_eq!(check(REMOVAL_ON_A_COPY).withheld, 1);
+    }
+
+    #[test]
+    fn a_copy_passes_on_a_removal_that_was_never_announced() {
+        assert_eq!(check(REMOVAL_BEFORE_A_COPY).withheld, 1);
+    }
+
+    #[test]
+    fn a_copy_gets_its_lost_history_from_the_other_device_and_may_post() {
+        assert_eq!(check(COPY_WHOSE_FORK_IS_MERGED).withheld, 2);
+    }
+
+    #[test]
+    fn a_copy_does_not_reopen_a_revoked_link() {
+        assert_eq!(check(COPY_WITH_A_REVOKED_LINK).joined, 1);
+    }
+
+    #[test]
+    fn a_copy_does_not_let_a_banned_member_back_in() {
+        let outcome = check(COPY_FROM_BEFORE_A_BAN);
+        assert!(outcome.kept_from_banned >= 3, "{outcome:?}");
+    }
+
+    #[test]
+    fn a_copy_does_not_replace_a_newer_backup() {
+        let outcome = check(COPY_UNDER_A_NEWER_BACKUP);
+        assert!(outcome.restored >= 3, "{outcome:?}");
+    }
+
+    #[test]
+    fn a_command_leaves_what_it_announces_on_the_mirror() {
+        assert_eq!(check(REMOVAL_BY_COMMANDS).withheld, 4);
+    }
 }

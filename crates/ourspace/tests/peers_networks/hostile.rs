@@ -168,43 +168,6 @@ fn a_private_mention_needs_the_friends_scope_and_cannot_be_shared() {
 }
 
 #[test]
-fn rate_limits_refusals_and_revoked_logins_hold_the_queue() {
-    with("mock", |server| {
-        let ada = connected(server);
-        let post = "POST /api/v1/statuses";
-        let reports = |words: &str| {
-            until(words, || {
-                ada.shell.run(&["connections"]).ok().contains(words)
-            })
-        };
-        respond(
-            server,
-            json!({post: {"status": 429, "headers": "Retry-After: 6\r\n"}}),
-        );
-        let start = Instant::now();
-        ada.post(&["Limited", "--also", "mastodon"]);
-        reports("limiting requests");
-        respond(server, json!({}));
-        until("the retry", || is_sent(&ada));
-        assert!(start.elapsed() >= Duration::from_secs(6));
-        respond(
-            server,
-            json!({post: {"status": 422, "body": {"error": "Bad post by SECRET-TOKEN."}}}),
-        );
-        ada.post(&["Refused", "--also", "mastodon"]);
-        reports("failed on Mastodon: localhost:8001 refused the request: Bad post by ….");
-        respond(server, json!({post: {"status": 401}}));
-        ada.shell.run(&["connections", "retry"]).ok();
-        reports("expired or was revoked");
-        assert!(Guest::enter(&ada.app).page("/").contains("Sign in again"));
-        respond(server, json!({}));
-        server.connect(&ada.shell, &[]);
-        until("the queue", || is_sent(&ada));
-        assert_eq!(count(server, post), 1);
-    });
-}
-
-#[test]
 fn endless_pages_end_and_a_silent_server_delays_nothing() {
     with("mock", |server| {
         let mut ada = connected(server);
@@ -231,33 +194,74 @@ fn endless_pages_end_and_a_silent_server_delays_nothing() {
     });
 }
 
-#[test]
-fn the_cache_stays_within_its_limit_and_keeps_bookmarks() {
-    with("mock", |server| {
-        let ada = connected(server);
-        respond(
-            server,
-            json!({"home": {"body": [status("kept", "Bookmarked"), status("old", "Evicted")]}}),
-        );
-        let post = reads(&ada, "Bookmarked");
-        let app = Guest::enter(&ada.app);
-        app.send(
-            "/do/bookmark",
-            &[("item", &text(&post["uri"]).replace("ourspace:", ""))],
-        );
-        let page: Vec<_> = (0..30)
-            .map(|at| status(&format!("SERIALx{at}"), &"x".repeat(120_000)))
-            .collect();
-        respond(server, json!({"home": {"body": page}}));
-        (0..3).for_each(|_| refresh(&ada));
-        assert!(
-            (40_000_000..=48_000_000).contains(
-                &ada.shell.json(&["connections"])["cache_bytes"]
-                    .as_u64()
-                    .unwrap()
-            )
-        );
-        let finds = |word| !list(&ada.shell.json(&["search", word])).is_empty();
-        assert_eq!((finds("bookmarked"), finds("evicted")), (true, false));
-    });
+mod slow {
+    use super::*;
+
+    #[test]
+    fn rate_limits_refusals_and_revoked_logins_hold_the_queue() {
+        with("mock", |server| {
+            let ada = connected(server);
+            let post = "POST /api/v1/statuses";
+            let reports = |words: &str| {
+                until(words, || {
+                    ada.shell.run(&["connections"]).ok().contains(words)
+                })
+            };
+            respond(
+                server,
+                json!({post: {"status": 429, "headers": "Retry-After: 6\r\n"}}),
+            );
+            let start = Instant::now();
+            ada.post(&["Limited", "--also", "mastodon"]);
+            reports("limiting requests");
+            respond(server, json!({}));
+            until("the retry", || is_sent(&ada));
+            assert!(start.elapsed() >= Duration::from_secs(6));
+            respond(
+                server,
+                json!({post: {"status": 422, "body": {"error": "Bad post by SECRET-TOKEN."}}}),
+            );
+            ada.post(&["Refused", "--also", "mastodon"]);
+            reports("failed on Mastodon: localhost:8001 refused the request: Bad post by ….");
+            respond(server, json!({post: {"status": 401}}));
+            ada.shell.run(&["connections", "retry"]).ok();
+            reports("expired or was revoked");
+            assert!(Guest::enter(&ada.app).page("/").contains("Sign in again"));
+            respond(server, json!({}));
+            server.connect(&ada.shell, &[]);
+            until("the queue", || is_sent(&ada));
+            assert_eq!(count(server, post), 1);
+        });
+    }
+
+    #[test]
+    fn the_cache_stays_within_its_limit_and_keeps_bookmarks() {
+        with("mock", |server| {
+            let ada = connected(server);
+            respond(
+                server,
+                json!({"home": {"body": [status("kept", "Bookmarked"), status("old", "Evicted")]}}),
+            );
+            let post = reads(&ada, "Bookmarked");
+            let app = Guest::enter(&ada.app);
+            app.send(
+                "/do/bookmark",
+                &[("item", &text(&post["uri"]).replace("ourspace:", ""))],
+            );
+            let page: Vec<_> = (0..30)
+                .map(|at| status(&format!("SERIALx{at}"), &"x".repeat(120_000)))
+                .collect();
+            respond(server, json!({"home": {"body": page}}));
+            (0..3).for_each(|_| refresh(&ada));
+            assert!(
+                (40_000_000..=48_000_000).contains(
+                    &ada.shell.json(&["connections"])["cache_bytes"]
+                        .as_u64()
+                        .unwrap()
+                )
+            );
+            let finds = |word| !list(&ada.shell.json(&["search", word])).is_empty();
+            assert_eq!((finds("bookmarked"), finds("evicted")), (true, false));
+        });
+    }
 }

@@ -1,12 +1,12 @@
 //! Bluesky, Mastodon and Nostr, against their real servers. The user is Ada, and Bob is on the other
 //! network only.
 
-mod bluesky;
+mod bluesky_slow;
 mod hostile;
-mod mastodon;
+mod mastodon_slow;
 mod native;
 mod nostr;
 mod relays;
 mod scenarios;
 mod server;
-mod tor;
+mod tor_slow;

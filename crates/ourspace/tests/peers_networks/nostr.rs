@@ -20,11 +20,6 @@ fn a_conversation_crosses_both_ways() {
 }
 
 #[test]
-fn a_crash_or_a_restore_leaves_one_copy() {
-    with("nostr", scenarios::crashes);
-}
-
-#[test]
 fn a_name_is_followed_anonymously_and_mutes_and_lists_apply() {
     with("nostr", |server| {
         let reader = scenarios::anonymous_follow(server, "bob@localhost:8002");
@@ -92,45 +87,6 @@ fn linked_accounts_are_verified_both_ways_and_a_cross_post_shows_once() {
             json!(authors),
             json!([ada.account, follows["elsewhere"][1]["account"]])
         );
-    });
-}
-
-#[test]
-fn forgeries_floods_and_dead_relays_are_dropped() {
-    with("nostr", |server| {
-        let ada = server.ada();
-        server.call("post", json!({"text": "Genuine"}));
-        ada.shell.run(&["follow", server.bob()]).ok();
-        server.call("inject", "Genuine");
-        server.connect(
-            &ada.shell,
-            &[
-                "--relay",
-                "ws://localhost:8003",
-                "--relay",
-                "ws://localhost:8004",
-                "--relay",
-                "ws://localhost:8005",
-            ],
-        );
-        ada.shell
-            .run(&["thread", text(&shown(&ada, "Genuine")[0]["id"])])
-            .ok();
-        ada.post(&["Still sent", "--also", "nostr"]);
-        server.receives("Still sent");
-        let texts: Vec<_> = shown(&ada, "")
-            .iter()
-            .map(|post| post["content_text"].clone())
-            .collect();
-        assert_eq!(texts, ["Still sent", "from the future", "Genuine"]);
-        assert_eq!(
-            list(&ada.shell.json(&["notifications", "--limit", "500"])).len(),
-            50
-        );
-        server.connect(&ada.shell, &[]);
-        server.call("delete", "Genuine");
-        refresh(&ada);
-        assert!(shown(&ada, "Genuine").is_empty());
     });
 }
 
@@ -213,30 +169,78 @@ fn a_tor_only_home_connects_only_on_request_and_never_directly() {
     });
 }
 
-#[test]
-fn a_browser_connects_cross_posts_replies_and_imports() {
-    with("nostr", |server| {
-        let posts = json!([
-            {"id": 1, "html": "Old article", "status": "published", "visibility": "public", "published_at": "2020-01-02"},
-            {"id": 2, "html": "CANARY", "status": "published"},
-        ]);
-        std::fs::write(
-            server.path("ghost.json"),
-            json!({"db": [{"data": {"posts": posts}}]}).to_string(),
-        )
-        .unwrap();
-        server.call("post", json!({"text": "Harbor at dawn", "photo": true}));
-        let ada = server.node();
-        server.browse(&ada.app);
-        until("the outbox", || is_sent(&ada));
-        assert!(text(&server.receives("Nice photo")["parent"]).contains("Harbor"));
-        assert_eq!(
-            (
-                server.copies("bob", "").len(),
-                server.call("reactions", "Harbor")
-            ),
-            (2, json!([1, 0]))
-        );
-        assert!(publishes(&ada, &["Old article"]) && !publishes(&ada, &["CANARY"]));
-    });
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_crash_or_a_restore_leaves_one_copy() {
+        with("nostr", scenarios::crashes);
+    }
+
+    #[test]
+    fn forgeries_floods_and_dead_relays_are_dropped() {
+        with("nostr", |server| {
+            let ada = server.ada();
+            server.call("post", json!({"text": "Genuine"}));
+            ada.shell.run(&["follow", server.bob()]).ok();
+            server.call("inject", "Genuine");
+            server.connect(
+                &ada.shell,
+                &[
+                    "--relay",
+                    "ws://localhost:8003",
+                    "--relay",
+                    "ws://localhost:8004",
+                    "--relay",
+                    "ws://localhost:8005",
+                ],
+            );
+            ada.shell
+                .run(&["thread", text(&shown(&ada, "Genuine")[0]["id"])])
+                .ok();
+            ada.post(&["Still sent", "--also", "nostr"]);
+            server.receives("Still sent");
+            let texts: Vec<_> = shown(&ada, "")
+                .iter()
+                .map(|post| post["content_text"].clone())
+                .collect();
+            assert_eq!(texts, ["Still sent", "from the future", "Genuine"]);
+            assert_eq!(
+                list(&ada.shell.json(&["notifications", "--limit", "500"])).len(),
+                50
+            );
+            server.connect(&ada.shell, &[]);
+            server.call("delete", "Genuine");
+            refresh(&ada);
+            assert!(shown(&ada, "Genuine").is_empty());
+        });
+    }
+
+    #[test]
+    fn a_browser_connects_cross_posts_replies_and_imports() {
+        with("nostr", |server| {
+            let posts = json!([
+                {"id": 1, "html": "Old article", "status": "published", "visibility": "public", "published_at": "2020-01-02"},
+                {"id": 2, "html": "CANARY", "status": "published"},
+            ]);
+            std::fs::write(
+                server.path("ghost.json"),
+                json!({"db": [{"data": {"posts": posts}}]}).to_string(),
+            )
+            .unwrap();
+            server.call("post", json!({"text": "Harbor at dawn", "photo": true}));
+            let ada = server.node();
+            server.browse(&ada.app);
+            until("the outbox", || is_sent(&ada));
+            assert!(text(&server.receives("Nice photo")["parent"]).contains("Harbor"));
+            assert_eq!(
+                (
+                    server.copies("bob", "").len(),
+                    server.call("reactions", "Harbor")
+                ),
+                (2, json!([1, 0]))
+            );
+            assert!(publishes(&ada, &["Old article"]) && !publishes(&ada, &["CANARY"]));
+        });
+    }
 }

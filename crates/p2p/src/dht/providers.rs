@@ -144,55 +144,6 @@ mod tests {
     }
 
     #[test]
-    fn floods_stay_within_the_memory_limit() {
-        let own = PeerId::random();
-        let mut providers = Providers::default();
-        providers.add(record(&[7; 15_000], PeerId::random(), 1), &own);
-        assert!(
-            providers.of_others.is_empty(),
-            "a key that no hash is so long as"
-        );
-        for number in 0..20 {
-            for key in 0..3_000_u32 {
-                providers.add(record(&key.to_be_bytes(), peer(number), 30), &own);
-            }
-        }
-        assert!(providers.bytes <= BYTES, "{}", providers.bytes);
-        let counted = |providers: &Providers| {
-            let records = providers.of_others.values().flatten();
-            records.map(size).sum::<usize>()
-        };
-        assert_eq!(providers.bytes, counted(&providers));
-        // The newest records remain, and removal updates the byte count.
-        let newest = RecordKey::new(&2_999_u32.to_be_bytes());
-        let all = providers.of(&newest);
-        assert!(!all.is_empty());
-        providers.remove(&newest, &all[0].provider);
-        assert_eq!(providers.bytes, counted(&providers));
-    }
-
-    #[test]
-    fn key_floods_do_not_evict_other_providers() {
-        let own = PeerId::random();
-        let mut providers = Providers::default();
-        let honest: Vec<_> = (0..500_u32)
-            .map(|key| [1, 2, 3, key as u8, (key >> 8) as u8])
-            .collect();
-        for key in &honest {
-            providers.add(record(key, peer(1), 1), &own);
-        }
-        for key in 0..2 * KEYS as u32 {
-            providers.add(record(&key.to_be_bytes(), peer(2), 1), &own);
-        }
-        assert_eq!(providers.of_others.len(), KEYS);
-        let kept = |key: &&[u8; 5]| !providers.of(&RecordKey::new(*key)).is_empty();
-        assert_eq!(honest.iter().filter(kept).count(), honest.len());
-        // The flooder's newest record remains too, since it could be a large honest node.
-        let newest = RecordKey::new(&(2 * KEYS as u32 - 1).to_be_bytes());
-        assert_eq!(providers.of(&newest).len(), 1);
-    }
-
-    #[test]
     fn expired_records_are_evicted_first() {
         let own = PeerId::random();
         let mut providers = Providers::default();
@@ -204,5 +155,58 @@ mod tests {
         }
         assert!(!providers.of_others.contains_key(&RecordKey::new(b"gone")));
         assert_eq!(providers.of_others.len(), KEYS);
+    }
+
+    mod slow {
+        use super::*;
+
+        #[test]
+        fn floods_stay_within_the_memory_limit() {
+            let own = PeerId::random();
+            let mut providers = Providers::default();
+            providers.add(record(&[7; 15_000], PeerId::random(), 1), &own);
+            assert!(
+                providers.of_others.is_empty(),
+                "a key that no hash is so long as"
+            );
+            for number in 0..20 {
+                for key in 0..3_000_u32 {
+                    providers.add(record(&key.to_be_bytes(), peer(number), 30), &own);
+                }
+            }
+            assert!(providers.bytes <= BYTES, "{}", providers.bytes);
+            let counted = |providers: &Providers| {
+                let records = providers.of_others.values().flatten();
+                records.map(size).sum::<usize>()
+            };
+            assert_eq!(providers.bytes, counted(&providers));
+            // The newest records remain, and removal updates the byte count.
+            let newest = RecordKey::new(&2_999_u32.to_be_bytes());
+            let all = providers.of(&newest);
+            assert!(!all.is_empty());
+            providers.remove(&newest, &all[0].provider);
+            assert_eq!(providers.bytes, counted(&providers));
+        }
+
+        #[test]
+        fn key_floods_do_not_evict_other_providers() {
+            let own = PeerId::random();
+            let mut providers = Providers::default();
+            let honest: Vec<_> = (0..500_u32)
+                .map(|key| [1, 2, 3, key as u8, (key >> 8) as u8])
+                .collect();
+            for key in &honest {
+                providers.add(record(key, peer(1), 1), &own);
+            }
+            for key in 0..2 * KEYS as u32 {
+                providers.add(record(&key.to_be_bytes(), peer(2), 1), &own);
+            }
+            assert_eq!(providers.of_others.len(), KEYS);
+            let kept = |key: &&[u8; 5]| !providers.of(&RecordKey::new(*key)).is_empty();
+            assert_eq!(honest.iter().filter(kept).count(), honest.len());
+            // The flooder's newest record remains too, since it could be a large honest node.
+            let newest = RecordKey::new(&(2 * KEYS as u32 - 1).to_be_bytes());
+            assert_eq!(providers.of(&newest).len(), 1);
+        }
     }
 }

@@ -102,87 +102,91 @@ fn reference_reader_agrees_on_every_vector() {
     assert!(output.status.success());
 }
 
-#[test]
-fn reference_reader_detects_a_wrong_vector() {
-    let folder = tempfile::tempdir().unwrap();
-    let files = [
-        "records",
-        "grants",
-        "successions",
-        "deltas",
-        "heads",
-        "merge",
-        "pages",
-        "items",
-        "links",
-    ];
-    for name in files {
-        let file = format!("{name}.json");
-        let text = fs::read_to_string(spec().join("vectors").join(&file)).unwrap();
-        // Corrupt one each of a verdict, field, head, merged text, page, weight and link.
-        let text = [
-            ("\"verdict\": \"from_the_future\"", "\"verdict\": \"valid\""),
-            ("\"timestamp\": 0,", "\"timestamp\": 1,"),
-            (
-                "\"frontier\": [\n        1\n",
-                "\"frontier\": [\n        0\n",
-            ),
-            ("\"text\": \"third\"", "\"text\": \"fourth\""),
-            ("\"closed\": 1", "\"closed\": 2"),
-            ("\"the least\",\n      261", "\"the least\",\n      262"),
-            ("\"refusal\": \"long\"", "\"refusal\": \"form\""),
-        ]
-        .iter()
-        .fold(text, |text, (right, wrong)| text.replacen(right, wrong, 1));
-        fs::write(folder.path().join(file), text).unwrap();
-    }
-    let output = reader(&["vectors", folder.path().to_str().unwrap()])
-        .output()
-        .unwrap();
-    let said: Json = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(
-        said["failed"],
-        7,
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    assert_eq!(output.status.code(), Some(1));
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn reference_reader_agrees_on_mutated_input() {
-    let mut random = Random::new(2025);
-    let vectors = vectors();
-    let inputs: Vec<Input> = (0..MUTATIONS)
-        .map(|_| mutants::one(&mut random, &vectors))
-        .collect();
-    let answers: Vec<Json> = thread::scope(|scope| {
-        let parts = inputs.chunks(MUTATIONS.div_ceil(READERS));
-        let readers: Vec<_> = parts.map(|part| scope.spawn(move || ask(part))).collect();
-        readers
-            .into_iter()
-            .flat_map(|reader| reader.join().unwrap())
-            .collect()
-    });
-    assert_eq!(answers.len(), MUTATIONS);
-
-    let mut known = KnownGrants::new();
-    let mut counts = BTreeMap::<String, usize>::new();
-    for (input, answer) in inputs.iter().zip(&answers) {
-        let (verdict, decoded) = input.judge(&mut known);
+    #[test]
+    fn reference_reader_detects_a_wrong_vector() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = [
+            "records",
+            "grants",
+            "successions",
+            "deltas",
+            "heads",
+            "merge",
+            "pages",
+            "items",
+            "links",
+        ];
+        for name in files {
+            let file = format!("{name}.json");
+            let text = fs::read_to_string(spec().join("vectors").join(&file)).unwrap();
+            // Corrupt one each of a verdict, field, head, merged text, page, weight and link.
+            let text = [
+                ("\"verdict\": \"from_the_future\"", "\"verdict\": \"valid\""),
+                ("\"timestamp\": 0,", "\"timestamp\": 1,"),
+                (
+                    "\"frontier\": [\n        1\n",
+                    "\"frontier\": [\n        0\n",
+                ),
+                ("\"text\": \"third\"", "\"text\": \"fourth\""),
+                ("\"closed\": 1", "\"closed\": 2"),
+                ("\"the least\",\n      261", "\"the least\",\n      262"),
+                ("\"refusal\": \"long\"", "\"refusal\": \"form\""),
+            ]
+            .iter()
+            .fold(text, |text, (right, wrong)| text.replacen(right, wrong, 1));
+            fs::write(folder.path().join(file), text).unwrap();
+        }
+        let output = reader(&["vectors", folder.path().to_str().unwrap()])
+            .output()
+            .unwrap();
+        let said: Json = serde_json::from_slice(&output.stdout).unwrap();
         assert_eq!(
-            answer["verdict"],
-            verdict,
+            said["failed"],
+            7,
             "{}",
-            serde_json::to_string(input).unwrap()
+            String::from_utf8_lossy(&output.stderr)
         );
-        assert_eq!(answer.get("decoded"), decoded.as_ref(), "{input:?}");
-        *counts.entry(verdict).or_default() += 1;
+        assert_eq!(output.status.code(), Some(1));
     }
-    println!("{counts:#?}");
-    // The mutations cover every result: 21 errors for records and successions, two more for deltas,
-    // and valid.
-    assert_eq!(counts.len(), 24, "{counts:#?}");
-    assert!(counts["valid"] > MUTATIONS / 10, "{counts:#?}");
-    assert!(counts["malformed"] < MUTATIONS / 2, "{counts:#?}");
+
+    #[test]
+    fn reference_reader_agrees_on_mutated_input() {
+        let mut random = Random::new(2025);
+        let vectors = vectors();
+        let inputs: Vec<Input> = (0..MUTATIONS)
+            .map(|_| mutants::one(&mut random, &vectors))
+            .collect();
+        let answers: Vec<Json> = thread::scope(|scope| {
+            let parts = inputs.chunks(MUTATIONS.div_ceil(READERS));
+            let readers: Vec<_> = parts.map(|part| scope.spawn(move || ask(part))).collect();
+            readers
+                .into_iter()
+                .flat_map(|reader| reader.join().unwrap())
+                .collect()
+        });
+        assert_eq!(answers.len(), MUTATIONS);
+
+        let mut known = KnownGrants::new();
+        let mut counts = BTreeMap::<String, usize>::new();
+        for (input, answer) in inputs.iter().zip(&answers) {
+            let (verdict, decoded) = input.judge(&mut known);
+            assert_eq!(
+                answer["verdict"],
+                verdict,
+                "{}",
+                serde_json::to_string(input).unwrap()
+            );
+            assert_eq!(answer.get("decoded"), decoded.as_ref(), "{input:?}");
+            *counts.entry(verdict).or_default() += 1;
+        }
+        println!("{counts:#?}");
+        // The mutations cover every result: 21 errors for records and successions, two more for deltas,
+        // and valid.
+        assert_eq!(counts.len(), 24, "{counts:#?}");
+        assert!(counts["valid"] > MUTATIONS / 10, "{counts:#?}");
+        assert!(counts["malformed"] < MUTATIONS / 2, "{counts:#?}");
+    }
 }

@@ -148,36 +148,6 @@ fn times(step: Step) -> &'static [u32] {
 }
 
 #[test]
-fn killed_at_every_step() {
-    if is_the_worker() {
-        return;
-    }
-    for (number, step) in Step::ALL.into_iter().enumerate() {
-        for time in times(step) {
-            let home = home();
-            let child = start(
-                "killed_at_every_step",
-                home.path(),
-                Some((number, *time)),
-                MOST,
-            );
-            let (signal, acknowledged) = end(child);
-            assert_eq!(
-                signal,
-                Some(KILLED),
-                "{step:?} was not reached {time} times"
-            );
-            let done = check::check(home.path(), acknowledged);
-            // The worker can resume from there.
-            let (signal, acknowledged) =
-                end(start("killed_at_every_step", home.path(), None, done + 3));
-            assert_eq!((signal, acknowledged), (None, done + 3));
-            assert_eq!(check::check(home.path(), done + 3), done + 3);
-        }
-    }
-}
-
-#[test]
 fn killed_while_it_recovers() {
     if is_the_worker() {
         return;
@@ -210,5 +180,43 @@ fn killed_while_it_recovers() {
             }
         }
         assert!(seen, "{second:?} was never reached after {first:?}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn killed_at_every_step() {
+        if is_the_worker() {
+            return;
+        }
+        for (number, step) in Step::ALL.into_iter().enumerate() {
+            for time in times(step) {
+                let home = home();
+                let child = start(
+                    "slow::killed_at_every_step",
+                    home.path(),
+                    Some((number, *time)),
+                    MOST,
+                );
+                let (signal, acknowledged) = end(child);
+                assert_eq!(
+                    signal,
+                    Some(KILLED),
+                    "{step:?} was not reached {time} times"
+                );
+                let done = check::check(home.path(), acknowledged);
+                // The worker can resume from there.
+                let (signal, acknowledged) = end(start(
+                    "slow::killed_at_every_step",
+                    home.path(),
+                    None,
+                    done + 3,
+                ));
+                assert_eq!((signal, acknowledged), (None, done + 3));
+                assert_eq!(check::check(home.path(), done + 3), done + 3);
+            }
+        }
     }
 }

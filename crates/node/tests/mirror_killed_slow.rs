@@ -85,7 +85,7 @@ fn said(text: &str) -> (u64, bool) {
 fn killed(author: &Path, own: &Path, more: Option<u64>, random: &mut Random) -> String {
     let mut child = Command::new(env::current_exe().unwrap())
         .args(["--exact", "--nocapture"])
-        .arg("mirror_killed::mirroring_recovers_after_kill")
+        .arg("mirror_killed_slow::mirroring_recovers_after_kill")
         .env(AUTHOR, author)
         .env(OWN, own)
         .stdout(Stdio::piped())

@@ -33,7 +33,7 @@ fn five_honest_peers_are_found_among_450_others() {
         return;
     }
     let test = env::current_exe().unwrap();
-    let name = "peers_libtorrent::five_honest_peers_are_found_among_450_others";
+    let name = "peers_libtorrent_slow::five_honest_peers_are_found_among_450_others";
     let run = Command::new("unshare")
         .args(["-rn", "sh", "-c", SCRIPT, "sh"])
         .arg(test)
