@@ -56,7 +56,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         let mut tests = Nextest::find_or_build()?.run("platforms");
         Peers::install(Tier::Full)?.lend(&mut tests)?;
         tests
-            .args(["-E", &format!("test(/^platform_\\w+::{step}_/)")])
+            .args(["-E", &format!("test(/^platforms::\\w+::{step}_/)")])
             .env("OURSPACE_SUBJECT", subject);
         let counts = nextest::run_counted(&mut tests, "platforms")?;
         ensure!(

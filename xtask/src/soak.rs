@@ -15,8 +15,14 @@ use crate::{
 /// Which tests, and the variable that makes it do more.
 const SOAKS: [(&str, (&str, &str)); 3] = [
     ("test(/^crash::/)", ("OURSPACE_SOAK_KILLS", "1000")),
-    ("test(/^nodes_killed::/)", ("OURSPACE_SOAK_KILLS", "60")),
-    ("test(/^peers_bitswap::/)", ("OURSPACE_SOAK_TREES", "1")),
+    (
+        "test(/::nodes_killed_slow::/)",
+        ("OURSPACE_SOAK_KILLS", "60"),
+    ),
+    (
+        "test(/^peers_bitswap_slow::/)",
+        ("OURSPACE_SOAK_TREES", "1"),
+    ),
 ];
 
 /// Runs the task.

@@ -23,13 +23,13 @@ use crate::{
 };
 
 /// Tests that need third-party programs are in modules called `peers_*`.
-const NEED_PEERS: &str = "test(/^peers_/)";
+const NEED_PEERS: &str = "test(/(^|::)peers_[a-z0-9_]+::/)";
 /// Tests that make network namespaces, change their user or listen on port 443.
 const NEED_ROOT: &str = "\
-    (test(/^peers_(gittorrent_lab|handles|hosting|internet|lab|launch|manual|networks::tor|phone|ports|systemd|tor[a-z_]*|upnp)::/) \
+    (test(/(^|::)peers_(gittorrent_lab|handles|hosting|internet|lab|launch|manual|networks::tor|phone|ports|systemd|tor[a-z_]*|upnp)(_slow)?::/) \
     | test(peers_names::a_website_names_an_account))";
 /// Tests that need the servers of other networks.
-const NEED_SERVERS: &str = "test(/^peers_networks::(bluesky|mastodon)::/)";
+const NEED_SERVERS: &str = "test(/::peers_networks::(bluesky|mastodon)_slow::/)";
 
 /// Some tests did not run, and all that ran passed.
 const INCOMPLETE: u8 = 3;

@@ -1,21 +1,23 @@
 //! Every file in a crate's `tests/` is a module of its single test binary. Cargo does not
-//! discover them, so a file that `tests/main.rs` does not name would never run.
+//! discover them, so a file that its parent module does not name would never run.
 
 use super::{Complaints, source::Text};
 
 pub(super) fn check(texts: &[Text]) -> Complaints {
     let mut complaints = Complaints::new();
-    for main in texts {
-        let Some(folder) = main.path.strip_suffix("main.rs") else {
+    for parent in texts.iter().filter(|text| text.path.contains("/tests/")) {
+        let path = &parent.path;
+        let Some(folder) = path.strip_suffix("main.rs").or(path.strip_suffix("mod.rs")) else {
             continue;
         };
-        if !folder.ends_with("/tests/") {
-            continue;
-        }
+        let declared = |name| {
+            let mut lines = parent.text.lines().filter(|line| !line.starts_with("//"));
+            lines.any(|line| line.ends_with(&format!("mod {name};")))
+        };
         for text in texts {
             let name = text.path.strip_prefix(folder).and_then(module_name);
-            if name.is_some_and(|name| !main.text.contains(&format!("\nmod {name};"))) {
-                complaints.push(format!("{}: add it to {}", text.path, main.path));
+            if name.is_some_and(|name| !declared(name)) {
+                complaints.push(format!("{}: add it to {path}", text.path));
             }
         }
     }
@@ -24,7 +26,7 @@ pub(super) fn check(texts: &[Text]) -> Complaints {
 
 fn module_name(path: &str) -> Option<&str> {
     let name = path.strip_suffix("/mod.rs").or(path.strip_suffix(".rs"))?;
-    (name != "main" && !name.contains('/')).then_some(name)
+    (!["main", "mod"].contains(&name) && !name.contains('/')).then_some(name)
 }
 
 #[cfg(test)]
@@ -37,8 +39,13 @@ mod tests {
             path: format!("x/tests/{name}"),
             text: "//! Tests.\nmod a;\n// mod b;".to_owned(),
         });
-        let expected = ["b.rs", "c/mod.rs"];
-        let expected = expected.map(|name| format!("x/tests/{name}: add it to x/tests/main.rs"));
+        let expected = [
+            ("b.rs", "main.rs"),
+            ("c/mod.rs", "main.rs"),
+            ("c/d.rs", "c/mod.rs"),
+        ];
+        let expected =
+            expected.map(|(name, parent)| format!("x/tests/{name}: add it to x/tests/{parent}"));
         assert_eq!(check(&texts), expected);
     }
 }

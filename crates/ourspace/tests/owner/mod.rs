@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::{
     chain::{list, text},
-    messages::without_tox,
+    messages::direct::without_tox,
     nodes::{Node, until},
     schema,
     served::Guest,

@@ -1,5 +1,10 @@
 //! Nodes around a private Tor network.
 
+mod peers_tor_limits_slow;
+mod peers_tor_only;
+mod peers_tor_slow;
+mod settings;
+
 use std::{fs, process::Command, sync::Arc, time::Duration};
 
 use ourspace_testkit::{

@@ -1,0 +1,7 @@
+//! Public and private communities.
+
+mod limits;
+pub(crate) mod private;
+pub(crate) mod public;
+mod scale;
+mod web;

@@ -1,0 +1,302 @@
+//! Private communities, which mirrors keep and cannot read.
+
+use std::fs;
+
+use serde_json::json;
+
+use super::public::{
+    community, contains, go_offline, join, link, members, photo, post, post_photo, posts, reaches,
+    show,
+};
+use crate::{
+    chain::{list, text},
+    events::answers::{START, answer, expects},
+    feeds::peers_disk::wav,
+    invitations::links::{links, member_of, open, person},
+    messages::{
+        chats::{refuses, restore},
+        direct::{second_device, without_tox},
+    },
+    mirrors::hosting::mirror,
+    nodes::{Node, until},
+    owner::device,
+};
+
+pub(crate) fn found(node: &Node) -> String {
+    let view = community(
+        node,
+        &["create", "Quixotic", "--private", "--rules", "Zugzwang"],
+    );
+    assert_eq!(view["private"], true);
+    text(&view["id"]).to_owned()
+}
+
+/// Waits until a node has what a moderator has seen, whether or not it can decrypt that. The posting mode is not
+/// encrypted, and a change of it follows the rest in the log.
+fn passes(writer: &Node, id: &str, reader: &Node) {
+    let mode = match community(writer, &["show", id])["posting"] == "members" {
+        true => "moderators",
+        false => "members",
+    };
+    community(writer, &["edit", id, "--posting", mode]);
+    reaches(reader, id, "posting", &json!(mode));
+}
+
+#[test]
+fn a_mirror_keeps_it_for_members_who_are_never_online_together_and_cannot_read_it() {
+    let mut mirror = mirror();
+    let mut ada = member_of(&mirror, "Ada");
+    let id = &found(&ada);
+    let picture = &post_photo(&ada, id, "Xyzzy from the founder");
+    let bytes = photo(&ada, picture);
+    ada.shell
+        .run(&["edit", text(&picture["uri"]), "Xyzzy, edited"])
+        .ok();
+    let url = &link(&ada, id);
+    until("the photo on the mirror", || {
+        ada.shell.json(&["host"])["safe_to_close"] == true
+    });
+    go_offline(&mut ada, id);
+
+    let [mut bob, cy] = ["Bartholomew", "Cy"].map(person);
+    assert_eq!(open(&bob, "show", url)["private"], true);
+    join(&bob, url);
+    assert_eq!(posts(&bob, id)[0]["community"]["private"], true);
+    assert_eq!(photo(&bob, picture), bytes);
+    let view = community(&bob, &["show", id]);
+    assert_eq!(
+        [&view["rules"], &view["page"]],
+        [&json!("Zugzwang"), &json!(null)]
+    );
+    bob.shell
+        .run(&["reply", text(&picture["uri"]), "Plugh"])
+        .ok();
+    post(&bob, id, "Xyzzy from a member");
+    go_offline(&mut bob, id);
+
+    join(&cy, url);
+    show(&[&cy], id, &["Xyzzy, edited", "Xyzzy from a member"]);
+    assert_eq!(
+        list(&cy.shell.json(&["community", "search", id, "plugh"])).len(),
+        1
+    );
+    until("the members", || {
+        members(&cy, id) == ["Ada", "Bartholomew", "Cy"]
+    });
+    refuses(
+        &ada.shell,
+        &["community", "edit", id, "--join-button", "true"],
+        "no web page",
+    );
+
+    mirror.stop();
+    let home = mirror.shell.home();
+    assert!(contains(&home, b"sealed_item"));
+    for secret in [
+        &b"Xyzzy"[..],
+        b"Plugh",
+        b"Quixotic",
+        b"Zugzwang",
+        b"Noise",
+        &bytes[50_000..50_100],
+    ] {
+        assert!(
+            !contains(&home, secret),
+            "{}",
+            String::from_utf8_lossy(secret)
+        );
+    }
+}
+
+#[test]
+fn a_banned_member_reads_nothing_new_and_cannot_return_by_an_old_link() {
+    let mirror = mirror();
+    let [ada, bob, mut cy] = ["Ada", "Bob", "Cy"].map(|name| member_of(&mirror, name));
+    let id = &found(&ada);
+    let old = &link(&ada, id);
+    join(&bob, old);
+    join(&cy, old);
+    post(&bob, id, "Before");
+    show(&[&ada, &cy], id, &["Before"]);
+    until("the members", || members(&ada, id).len() == 3);
+    go_offline(&mut cy, id);
+
+    community(&ada, &["ban", id, &bob.account]);
+    assert!(links(&ada).is_empty());
+    post(&ada, id, "After");
+    community(&ada, &["edit", id, "--rules", "New rules"]);
+    cy.start();
+    show(&[&cy], id, &["Before", "After"]);
+    post(&cy, id, "From a member");
+    let all = ["Before", "After", "From a member"];
+    show(&[&ada], id, &all);
+    passes(&ada, id, &bob);
+    show(&[&bob], id, &["Before"]);
+    assert_eq!(community(&bob, &["show", id])["rules"], "Zugzwang");
+    refuses(&bob.shell, &["post", "--community", id, "Again"], "banned");
+
+    let dee = person("Dee");
+    let refused = dee.shell.run_with(&["invite", "accept"], text(old));
+    assert!(
+        refused.code != 0 && refused.err.contains("revoked"),
+        "{}",
+        refused.err
+    );
+    join(&dee, &link(&ada, id));
+    show(&[&dee], id, &all);
+
+    community(&ada, &["unban", id, &bob.account]);
+    show(&[&bob], id, &all);
+}
+
+#[test]
+fn two_moderators_ban_at_once_and_neither_banned_member_reads_what_follows() {
+    let mirror = mirror();
+    let [mut ada, mut bob, cy, dee] =
+        ["Ada", "Bob", "Cy", "Dee"].map(|name| member_of(&mirror, name));
+    let id = &found(&ada);
+    let url = &link(&ada, id);
+    for node in [&bob, &cy, &dee] {
+        join(node, url);
+    }
+    community(&ada, &["appoint", id, &bob.account]);
+    reaches(&bob, id, "state", &json!("moderator"));
+    for node in [&ada, &bob] {
+        until("the members", || members(node, id).len() == 4);
+    }
+    ada.stop();
+    bob.stop();
+    community(&ada, &["ban", id, &cy.account]);
+    community(&bob, &["ban", id, &dee.account]);
+    post(&ada, id, "Not for Cy");
+    post(&bob, id, "Not for Dee");
+    ada.start();
+    bob.start();
+    show(&[&ada, &bob], id, &["Not for Cy", "Not for Dee"]);
+    post(&bob, id, "For neither");
+    let all = ["Not for Cy", "Not for Dee", "For neither"];
+    show(&[&ada], id, &all);
+    for (node, hidden) in [(&cy, "Not for Cy"), (&dee, "Not for Dee")] {
+        passes(&ada, id, node);
+        let read = json!(posts(node, id)).to_string();
+        assert!(
+            !read.contains(hidden) && !read.contains("neither"),
+            "{read}"
+        );
+    }
+    let eve = person("Eve");
+    join(&eve, &link(&bob, id));
+    show(&[&eve], id, &all);
+}
+
+#[test]
+fn the_keys_reach_another_device_and_a_restored_one_but_not_a_revoked_one() {
+    let mirror = mirror();
+    let [ada, bob] = ["Ada", "Bob"].map(|name| member_of(&mirror, name));
+    let id = &found(&ada);
+    join(&bob, &link(&ada, id));
+    post(&bob, id, "First");
+    show(&[&ada], id, &["First"]);
+    ada.shell
+        .run(&["invite", "revoke", text(&links(&ada)[0]["id"])])
+        .ok();
+    post(&ada, id, "Second");
+    let phone = second_device(&bob);
+    reaches(&phone, id, "state", &json!("member"));
+    show(&[&phone], id, &["First", "Second"]);
+
+    let restored = without_tox(restore(&ada));
+    drop(ada);
+    post(&phone, id, "Third");
+    show(&[&restored, &bob], id, &["First", "Second", "Third"]);
+
+    // The key is replaced once the moderator's device has the member's new one.
+    bob.shell
+        .run(&["device", "revoke", &device(&phone.shell)])
+        .ok();
+    let mut count = 0;
+    until("a post that the revoked device cannot read", || {
+        count += 1;
+        let words = format!("Secret {count}");
+        post(&restored, id, &words);
+        let reads = |node| posts(node, id)[0]["content_text"] == words;
+        until("the post at the member's own device", || reads(&bob));
+        passes(&restored, id, &phone);
+        !reads(&phone)
+    });
+}
+
+#[test]
+fn a_banned_member_is_no_guest_of_an_event() {
+    let [ada, bob] = ["Ada", "Bob"].map(person);
+    let id = &found(&ada);
+    let event = ada.shell.json(&[
+        "event",
+        "create",
+        "Concert",
+        "--start",
+        START,
+        "--community",
+        id,
+    ]);
+    let event = text(&event["uri"]);
+    join(&bob, &link(&ada, id));
+    answer(&bob, event, "going");
+    expects(&ada, event, &[(&bob, "going")]);
+    community(&ada, &["ban", id, &bob.account]);
+    expects(&ada, event, &[]);
+    reaches(&bob, id, "state", &json!("banned"));
+    refuses(&bob.shell, &["event", "answer", event, "maybe"], "banned");
+}
+
+#[test]
+fn a_post_has_28_000_bytes_and_a_file_24_mb() {
+    let ada = person("Ada");
+    let id = &found(&ada);
+    post(&ada, id, &"x".repeat(28_000));
+    refuses(
+        &ada.shell,
+        &["post", "--community", id, &"x".repeat(30_000)],
+        "28,000 in a private one",
+    );
+    let file = ada.shell.folder().join("a.wav");
+    let words = [
+        "post",
+        "--community",
+        id,
+        "Scores",
+        "--media",
+        file.to_str().unwrap(),
+    ];
+    let write = |size| fs::write(&file, wav(&vec![1; size])).unwrap();
+    write(24_000_000);
+    ada.shell.run(&words).ok();
+    write(24_900_000);
+    refuses(&ada.shell, &words, "24 MB in a private one");
+    assert_eq!(posts(&ada, id).len(), 2);
+}
+
+#[test]
+fn a_member_who_leaves_gets_no_later_key() {
+    let [ada, bob] = ["Ada", "Bob"].map(person);
+    let id = &found(&ada);
+    join(&bob, &link(&ada, id));
+    until("the member", || members(&ada, id) == ["Ada", "Bob"]);
+    ada.shell
+        .run(&["invite", "revoke", text(&links(&ada)[0]["id"])])
+        .ok();
+    post(&ada, id, "While in it");
+    show(&[&bob], id, &["While in it"]);
+
+    // A copy of the data directory stands for a program that keeps the keys.
+    let kept = restore(&bob);
+    bob.shell.run(&["community", "leave", id]).ok();
+    until("the departure", || members(&ada, id) == ["Ada"]);
+    drop(bob);
+    let kept = without_tox(kept);
+    kept.dial(&ada);
+    reaches(&kept, id, "awaits_key", &json!(true));
+    post(&ada, id, "After leaving");
+    passes(&ada, id, &kept);
+    show(&[&kept], id, &["While in it"]);
+}

@@ -1,0 +1,4 @@
+//! Events and calendars.
+
+pub(crate) mod answers;
+mod peers_calendars;

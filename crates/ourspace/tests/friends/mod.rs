@@ -1,0 +1,5 @@
+//! Friends, and finding them in an address book.
+
+mod contacts_local_slow;
+mod peers_contacts;
+mod peers_friends;

@@ -1,0 +1,16 @@
+//! Always-on mirrors.
+
+mod attachments;
+pub(crate) mod backups;
+pub(crate) mod club;
+mod guests;
+pub(crate) mod hosting;
+mod operator;
+mod peers_changes;
+mod peers_club;
+mod peers_gone;
+mod peers_hosting;
+mod peers_https;
+mod peers_https_app;
+mod peers_push;
+mod quotas;

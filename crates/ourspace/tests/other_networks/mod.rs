@@ -1,0 +1,3 @@
+//! Nostr, Mastodon and Bluesky.
+
+mod peers_networks;

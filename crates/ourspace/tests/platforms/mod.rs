@@ -1,0 +1,4 @@
+//! Packages for other systems. `cargo xtask platforms` runs these tests.
+
+mod linux;
+mod windows;
