@@ -4,7 +4,8 @@
 //! which applies mutes and subscribed block lists to every timeline, thread, profile, search and
 //! notification list, and adds the friends-only posts that were decrypted. [`FollowTarget`] parses what a user typed.
 //!
-//! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
+//! Each feature has a handle, such as [`Node::friends`]. Plain methods block, so async callers use `spawn_blocking`.
+//! An `async` method never blocks its caller.
 
 mod access;
 mod alert_subjects;
