@@ -162,9 +162,11 @@ async fn addresses(parts: &Parts) -> Result<NodeAddresses> {
             .into_iter()
             .filter(|one| one.starts_with("/onion3/")),
     );
-    let mut node = NodeAddresses::default();
-    node.addresses = addresses_of(&view.peer, all);
-    node.https = parts.https.as_ref().map(|https| https.status());
+    let mut node = NodeAddresses {
+        addresses: addresses_of(&view.peer, all),
+        https: parts.https.as_ref().map(|https| https.status()),
+        ..NodeAddresses::default()
+    };
     // A peer in the same network is behind the same firewall.
     let is_near = |address: &str| {
         address

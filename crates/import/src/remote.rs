@@ -15,11 +15,13 @@ use super::{
 
 pub struct Sanitizer(DraftConverter);
 
-impl Sanitizer {
-    pub fn new() -> Self {
+impl Default for Sanitizer {
+    fn default() -> Self {
         Self(DraftConverter::new(Account([0; 20]), Millis::MAX))
     }
+}
 
+impl Sanitizer {
     /// The item without its relation and files. The caller sets its ID and date.
     pub fn item(&self, post: &Post) -> Item {
         let draft = Draft {

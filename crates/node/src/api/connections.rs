@@ -127,7 +127,7 @@ impl<'n> OtherNetworks<'n> {
         let network = client.network;
         let over_tor = self.0.home().is_tor_only()?;
         self.0.home().write(|writer| {
-            let account = people::store(writer, &Sanitizer::new(), network, user)?;
+            let account = people::store(writer, &Sanitizer::default(), network, user)?;
             let stored = account
                 .map(|account| writer.private().foreign_person(account))
                 .transpose()?

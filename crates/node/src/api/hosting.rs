@@ -166,8 +166,10 @@ impl Mirror<'_> {
             return reply;
         }
         let response = self.try_serve(peer, request).unwrap_or_else(|error| {
-            let mut response = Response::default();
-            response.refused = Some(error.into_refusal());
+            let mut response = Response {
+                refused: Some(error.into_refusal()),
+                ..Response::default()
+            };
             response
         });
         serde_json::to_vec(&response).unwrap_or_default()
@@ -177,8 +179,10 @@ impl Mirror<'_> {
         self.0.require_mirror(true)?;
         let own: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
         let Some(verified) = Request::verify(request, (peer, &own.peer)) else {
-            let mut response = Response::default();
-            response.data = self.answer_without_grant(request, peer, &own.peer)?;
+            let mut response = Response {
+                data: self.answer_without_grant(request, peer, &own.peer)?,
+                ..Response::default()
+            };
             return Ok(response);
         };
         let handled = server::handle(self.0.home(), &verified, peer, self.0.now());
@@ -198,8 +202,10 @@ impl Mirror<'_> {
             return Ok(response);
         }
         if matches!(request.action, Some(Action::Attachment(_))) {
-            let mut response = Response::default();
-            response.data = data;
+            let mut response = Response {
+                data,
+                ..Response::default()
+            };
             return Ok(response);
         }
         let mut response = status::report(self.0.home(), &grant, &request, self.0.now())?;
@@ -278,8 +284,10 @@ impl Node {
         host: &Host,
         action: Action,
     ) -> Result<Response, HostError> {
-        let mut request = Request::default();
-        request.action = Some(action);
+        let mut request = Request {
+            action: Some(action),
+            ..Request::default()
+        };
         self.send_to_host(host, &request).await
     }
 

@@ -124,8 +124,10 @@ impl Hosts<'_> {
                 return Err(HostError::OrphanedBackup);
             }
         }
-        let mut request = Request::default();
-        request.pair = Some(code.secret);
+        let mut request = Request {
+            pair: Some(code.secret),
+            ..Request::default()
+        };
         let is_handle_chosen = handle.is_some();
         request.action = handle
             .or_else(|| {

@@ -367,7 +367,7 @@ impl Delivery<'_, '_> {
         let wanted = self.post(at);
         let page = self.client.read(Query::Author(&user))?;
         let reader = self.client.online.home.store().read()?;
-        let sanitizer = Sanitizer::new();
+        let sanitizer = Sanitizer::default();
         let mut found = Vec::new();
         for post in page.posts {
             let is_same = post.author.reference.id == user.id

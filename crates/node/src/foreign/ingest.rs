@@ -55,7 +55,7 @@ pub(crate) fn store(client: &Client<'_>, mut page: Page, purpose: Purpose) -> Re
     page.posts
         .retain(|post| canonical(&post.reference).len() <= REFERENCE_BYTES);
     limit_notifications(&mut page.posts);
-    let sanitizer = &Sanitizer::new();
+    let sanitizer = &Sanitizer::default();
     let own = client.online.home.account()?;
     let posts: Vec<_> = in_order(&page.posts)
         .into_iter()

@@ -94,7 +94,7 @@ pub(crate) fn follows(client: &mut Client<'_>) -> Result<()> {
     let known = followed(client)?;
     let before: BTreeSet<Account> = known.iter().map(|(account, _)| *account).collect();
     let home = client.online.home;
-    let sanitizer = Sanitizer::new();
+    let sanitizer = Sanitizer::default();
     let mut seen = BTreeSet::new();
     let mut cursor = None;
     for _ in 0..MAX_FOLLOW_PAGES {
@@ -166,6 +166,6 @@ pub(crate) fn lookup(client: &mut Client<'_>, handle: &str) -> Result<Account> {
                 "you have blocked this account; unblock it in Settings first",
             ));
         }
-        people::store(writer, &Sanitizer::new(), client.network, &person)?.ok_or(unknown)
+        people::store(writer, &Sanitizer::default(), client.network, &person)?.ok_or(unknown)
     })
 }

@@ -97,8 +97,10 @@ impl User {
     }
 
     pub(crate) fn set_timer(&self, id: Peer, millis: Millis) {
-        let mut change = ConversationChange::default();
-        change.timer = Some(millis / 1_000);
+        let mut change = ConversationChange {
+            timer: Some(millis / 1_000),
+            ..ConversationChange::default()
+        };
         self.node
             .messages()
             .change_conversation(id, &change)

@@ -109,7 +109,11 @@ impl Released {
     fn lost_in(&self, shell: &Shell) -> Vec<String> {
         shell.run(&OPEN).ok();
         let now = tables(shell);
-        assert!(now["pending_repair"].iter().all(|row| row["name"] != "local"));
+        assert!(
+            now["pending_repair"]
+                .iter()
+                .all(|row| row["name"] != "local")
+        );
         let mut lost = Vec::new();
         for (table, rows) in &self.tables {
             let kept = now.get(table).map_or(&[][..], Vec::as_slice);

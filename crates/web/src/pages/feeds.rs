@@ -89,8 +89,10 @@ fn change(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
         }
         "delete" => request.node().custom_feeds().delete(&form.feed)?,
         action => {
-            let mut change = FeedChange::default();
-            change.pinned = Some(action == "pin");
+            let mut change = FeedChange {
+                pinned: Some(action == "pin"),
+                ..FeedChange::default()
+            };
             request.node().custom_feeds().put(&form.feed, change)?;
         }
     }

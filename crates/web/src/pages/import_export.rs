@@ -148,13 +148,15 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
                 .files
                 .pop()
                 .ok_or_else(|| PageError::refused(request.words.t("moving-nothing")))?;
-            let mut choices = Choices::default();
-            choices.interactive = true;
-            choices.parts = form
-                .files
-                .drain(..)
-                .map(|(part, _)| Part::File(part.into()))
-                .collect();
+            let mut choices = Choices {
+                interactive: true,
+                parts: form
+                    .files
+                    .drain(..)
+                    .map(|(part, _)| Part::File(part.into()))
+                    .collect(),
+                ..Choices::default()
+            };
             import(
                 request,
                 Arc::new(file),

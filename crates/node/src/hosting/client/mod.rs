@@ -299,8 +299,10 @@ impl Host {
         reader: &Reader<'_>,
         own: Account,
     ) -> Result<(Request, usize), StoreError> {
-        let mut request = Request::default();
-        request.leave = self.leaving;
+        let mut request = Request {
+            leave: self.leaving,
+            ..Request::default()
+        };
         if self.leaving {
             request.all_devices = self.all_devices;
             request.action = website(reader, own)?

@@ -251,22 +251,26 @@ fn secret(what: &str) -> Result<Zeroizing<String>, Failure> {
 fn connect(arguments: Connect, node: &Node, context: &Context) -> Result<(), Failure> {
     arguments.check(node, context)?;
     let network = arguments.network;
-    let mut request = ConnectRequest::default();
-    request.handle = match &arguments.handle {
-        Some(handle) => handle.or_stdin("the handle")?.to_string(),
-        None if network == Network::Nostr
-            || network == Network::Mastodon && arguments.server.is_some() =>
-        {
-            String::new()
-        }
-        None if context.can_ask() => prompt::line(&format!("Your {network} handle: "))?.to_string(),
-        None => return Err(Failure::usage(format!("give your {network} handle"))),
+    let mut request = ConnectRequest {
+        handle: match &arguments.handle {
+            Some(handle) => handle.or_stdin("the handle")?.to_string(),
+            None if network == Network::Nostr
+                || network == Network::Mastodon && arguments.server.is_some() =>
+            {
+                String::new()
+            }
+            None if context.can_ask() => {
+                prompt::line(&format!("Your {network} handle: "))?.to_string()
+            }
+            None => return Err(Failure::usage(format!("give your {network} handle"))),
+        },
+        servers: arguments
+            .server
+            .into_iter()
+            .chain(arguments.relays)
+            .collect(),
+        ..ConnectRequest::default()
     };
-    request.servers = arguments
-        .server
-        .into_iter()
-        .chain(arguments.relays)
-        .collect();
     (request.media_server, request.over_tor) = (arguments.media_server, arguments.over_tor);
     if network == Network::Bluesky {
         request.secret = secret("app password")?;

@@ -120,13 +120,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 impl Arguments {
     fn choices(&self) -> Choices {
-        let mut choices = Choices::default();
-        choices.confirmed = self.yes;
-        choices.include_held_back = self.include_held_back;
-        choices.include = self.include.iter().cloned().collect();
-        choices.exclude = self.exclude.iter().cloned().collect();
-        choices.allow_missing = self.allow_missing;
-        choices.no_download = self.no_download;
+        let mut choices = Choices {
+            confirmed: self.yes,
+            include_held_back: self.include_held_back,
+            include: self.include.iter().cloned().collect(),
+            exclude: self.exclude.iter().cloned().collect(),
+            allow_missing: self.allow_missing,
+            no_download: self.no_download,
+            ..Choices::default()
+        };
         choices.site.clone_from(&self.site);
         choices.parts = self.parts.iter().cloned().map(Part::Path).collect();
         choices

@@ -56,8 +56,10 @@ pub(super) fn play(
     let say = |from: &Node, to: Peer, text| from.messages().send_text(to.into(), text, None, None);
     let to_mara = Peer::Account(mara.account());
     say(mara, Peer::Account(teo.account()), "How was the trip?")?;
-    let mut album = FileOptions::default();
-    album.album = Some(1);
+    let mut album = FileOptions {
+        album: Some(1),
+        ..FileOptions::default()
+    };
     for (name, bytes) in &PICTURES[2..] {
         teo.messages()
             .send_file(to_mara.into(), name, Cursor::new(bytes), album)?;

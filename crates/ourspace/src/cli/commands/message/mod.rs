@@ -170,8 +170,10 @@ fn change(
 
 fn settings(context: &Context, peer: Peer, options: &action::Settings) -> Result<(), Failure> {
     let node = context.node()?;
-    let mut change = ConversationChange::default();
-    change.muted = (options.mute || options.unmute).then_some(options.mute);
+    let mut change = ConversationChange {
+        muted: (options.mute || options.unmute).then_some(options.mute),
+        ..ConversationChange::default()
+    };
     (change.timer, change.draft) = (options.timer, options.draft.clone());
     change.pinned = options.pin;
     change.archived = options.archive;
@@ -240,13 +242,15 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
         .filter(|text| !text.trim().is_empty());
     crate::cli::parse::fits("caption", caption, MAX_TEXT)?;
     let node = context.signing_node()?;
-    let mut options = FileOptions::default();
-    options.original = given.original;
-    options.voice = given.voice;
-    options.reply_to = given.reply_to;
-    options.album = u32::try_from(node.now() % (1 << 32))
-        .ok()
-        .filter(|_| files.len() > 1 || caption.is_some());
+    let mut options = FileOptions {
+        original: given.original,
+        voice: given.voice,
+        reply_to: given.reply_to,
+        album: u32::try_from(node.now() % (1 << 32))
+            .ok()
+            .filter(|_| files.len() > 1 || caption.is_some()),
+        ..FileOptions::default()
+    };
     let mut last = None;
     for (path, file) in given.file.iter().zip(files) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
