@@ -69,8 +69,7 @@ fn image_is_stored_with_its_post() {
         ..draft(vec![attachment.clone()])
     };
     let posted = post(&setup.home, NOW, draft, Some(attacher.finish())).unwrap();
-    let view = read::item(&setup.home, posted.account, posted.id);
-    let view = view.unwrap().unwrap().content.attachments.remove(0);
+    let view = setup.item(posted.id).content.attachments.remove(0);
     assert_eq!(
         (view.file.width, view.file.height),
         (Some(1_600), Some(800))

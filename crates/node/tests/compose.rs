@@ -49,12 +49,6 @@ fn write(setup: &Setup, now: Millis, draft: Draft) -> ItemId {
     post_text(&setup.home, now, draft).unwrap().id
 }
 
-fn shown(setup: &Setup, id: ItemId) -> ItemView {
-    read::item(&setup.home, setup.account(), id)
-        .unwrap()
-        .unwrap()
-}
-
 /// Returns a rejected change's error message, asserting that the state is unchanged.
 fn refused<T: std::fmt::Debug>(
     setup: &Setup,
@@ -79,7 +73,7 @@ fn post_appears_in_timeline_search_and_record() {
         ..text("\r\nGrüße an #Garden und #Rust\r\n")
     };
     let posted = post_text(&setup.home, NOW, draft).unwrap();
-    let view = shown(&setup, posted.id);
+    let view = setup.item(posted.id);
     assert_eq!(view.content.title.as_deref(), Some("A title"));
     assert_eq!(view.content.content_text, "Grüße an #Garden und #Rust");
     assert_eq!(view.content.tags, ["garden", "Rust"]);
@@ -89,15 +83,8 @@ fn post_appears_in_timeline_search_and_record() {
         format!("ourspace:{}/{}", setup.account(), posted.id)
     );
     assert!(view.content.content_html.starts_with("<details>"));
-    assert_eq!(
-        read::timeline(&setup.home, None, None, 9).unwrap(),
-        std::slice::from_ref(&view)
-    );
-    let (found, next) = read::search(&setup.home, "gruße gar", None, 9).unwrap();
-    assert_eq!(
-        (found.as_slice(), next),
-        (std::slice::from_ref(&view), None)
-    );
+    assert_eq!(setup.timeline(), std::slice::from_ref(&view));
+    assert_eq!(setup.search("gruße gar"), std::slice::from_ref(&view));
     let (root, timestamp, outbox) = setup.state();
     assert_eq!(root, Some(posted.published.root.to_string()));
     assert_eq!((timestamp, outbox), (Some(NOW), 1));
@@ -124,7 +111,7 @@ fn reply_references_parent_and_thread_root() {
         about(Relation::Reply(own(third)), "fourth"),
     );
     let thread = |id| {
-        let about = shown(&setup, id).about.unwrap();
+        let about = setup.item(id).about.unwrap();
         (about.target, about.thread)
     };
     assert_eq!(thread(second), (own(first), None));
@@ -139,11 +126,11 @@ fn reply_references_parent_and_thread_root() {
     let other = Target::Item(Account([7; 20]), first);
     let like = Relation::Like(other.clone(), Some("🎉".to_owned()));
     let like = write(&setup, NOW + 6, about(like, ""));
-    let view = shown(&setup, like);
+    let view = setup.item(like);
     assert_eq!(view.kind, "like");
     assert_eq!(view.about.unwrap().value.as_deref(), Some("🎉"));
     let repost = write(&setup, NOW + 7, about(Relation::Repost(other), ""));
-    assert_eq!(shown(&setup, repost).kind, "repost");
+    assert_eq!(setup.item(repost).kind, "repost");
     let gone = ItemId([9; 10]);
     let error = refused(&setup, |p| {
         post_text(&p.home, NOW + 8, about(Relation::Reply(own(gone)), "x"))
@@ -240,13 +227,9 @@ fn posts_can_be_backdated_but_records_stay_monotonic() {
         ..text("then")
     };
     let old = write(&setup, NOW + 1, old);
-    let order: Vec<ItemId> = read::timeline(&setup.home, None, None, 9)
-        .unwrap()
-        .iter()
-        .map(|view| view.id)
-        .collect();
+    let order: Vec<ItemId> = setup.timeline().iter().map(|view| view.id).collect();
     assert_eq!(order, [now, old]);
-    assert_eq!(shown(&setup, old).content.edited, None);
+    assert_eq!(setup.item(old).content.edited, None);
     // A small step back is drift, and records stay ordered. A large one is a clock error.
     let drift = post_text(&setup.home, NOW - 60_000, text("drift")).unwrap();
     assert_eq!(drift.published.timestamp, NOW + 2);
@@ -289,7 +272,7 @@ fn edit_preserves_unspecified_fields() {
         &Default::default(),
     )
     .unwrap();
-    let view = shown(&setup, id);
+    let view = setup.item(id);
     assert_eq!(view.content.title.as_deref(), Some("Title"));
     assert_eq!(view.content.content_text, "two #come");
     assert_eq!(view.content.tags, ["kept", "come"]);
@@ -306,7 +289,7 @@ fn edit_preserves_unspecified_fields() {
         ..Edit::default()
     };
     edit(&setup.home, NOW + 10, id, clear, &Default::default()).unwrap();
-    let view = shown(&setup, id);
+    let view = setup.item(id);
     assert_eq!(
         (view.content.title, view.content.tags),
         (None, vec!["come".to_owned()])
@@ -351,7 +334,7 @@ fn deleted_posts_stay_deleted() {
     });
     assert!(error.contains("was not found in your feed"), "{error}");
     delete(&setup.home, NOW + 1, &[one, two, one]).unwrap();
-    assert_eq!(read::timeline(&setup.home, None, None, 9).unwrap(), []);
+    assert_eq!(setup.timeline(), []);
     let error = refused(&setup, |p| {
         edit(&p.home, NOW + 2, one, Edit::default(), &Default::default())
     });
@@ -446,7 +429,7 @@ fn profile_edit_applies_only_changed_fields() {
     );
     assert!(!edit_words(&setup.home, NOW + 1, change).unwrap().changed);
     let id = write(&setup, NOW + 2, text("Hallo"));
-    assert_eq!(shown(&setup, id).content.language.as_deref(), Some("de"));
+    assert_eq!(setup.item(id).content.language.as_deref(), Some("de"));
     let clear = ProfileEdit {
         email: Some(String::new()),
         ..ProfileEdit::default()

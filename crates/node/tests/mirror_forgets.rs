@@ -121,8 +121,7 @@ fn nothing_left(setup: &Setup, account: Account) {
     drop(reader);
     let (posts, _) = read::home_timeline(&setup.home, None, 500).unwrap();
     assert!(posts.is_empty());
-    let (found, _) = read::search(&setup.home, "number", None, 10).unwrap();
-    assert!(found.is_empty());
+    assert!(setup.search("number").is_empty());
     let conn = rusqlite::Connection::open(setup.home.path().join("store.db")).unwrap();
     let gone: bool = conn
         .query_row(

@@ -96,35 +96,6 @@ fn sybil_cluster_at_own_key_does_not_skew_the_size_estimate() {
     assert!((1_800.0..5_000.0).contains(&told), "{told}");
 }
 
-/// With forty Sybils closest to the key, the additional lookups still find the region's honest
-/// nodes.
-#[test]
-fn region_search_finds_honest_nodes_around_a_sybil_cluster() {
-    let nodes = net(3_000);
-    let mut rng = Rng::new(5);
-    let spacing = learnt(&nodes, &mut rng).spacing().unwrap();
-    let mut seen = 0;
-    let mut there = 0;
-    for at in 0..40 {
-        let place = position(&format!("row {at}"));
-        let all: Vec<Key> = [nodes.clone(), crowd(&place, 40)].concat();
-        let aims = spacing.aims(&place, 20, &mut rng);
-        assert_eq!(aims.len(), 4);
-        let mut found: Vec<Key> = aims
-            .iter()
-            .flat_map(|aim| nearest(&all, &sha256(aim), 20))
-            .filter(|node| spacing.holds(20, node, &place) && nodes.contains(node))
-            .collect();
-        found.sort_unstable();
-        found.dedup();
-        assert!(found.len() >= 5, "row {at}: {}", found.len());
-        seen += found.len();
-        let region = nodes.iter().filter(|node| spacing.holds(20, node, &place));
-        there += region.count();
-    }
-    assert!(seen * 10 >= there * 9, "{seen} of {there}");
-}
-
 #[test]
 fn probes_start_early_then_back_off() {
     let nodes = net(50);

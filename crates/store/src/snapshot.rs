@@ -23,18 +23,6 @@ pub struct SnapshotFile {
 }
 
 impl Store {
-    /// Copies the database to the new file `into` and lists its volumes. Without `media`, the list
-    /// is empty and the copy records no stored files. The copy of an encrypted database has the same key.
-    ///
-    /// The volumes stay unchanged only while this store is open and nothing is published, so the
-    /// caller should hold the data directory's lock.
-    ///
-    /// # Errors
-    /// [`StoreError`] on a database or disk error.
-    pub fn snapshot(&self, into: &Path, media: bool) -> Result<Vec<SnapshotFile>, StoreError> {
-        self.snapshot_without(into, media, &[])
-    }
-
     /// Like [`snapshot`](Self::snapshot), and leaves out these settings. Disappearing messages are
     /// always left out.
     ///

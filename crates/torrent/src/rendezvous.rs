@@ -105,11 +105,6 @@ impl Rendezvous {
         }
     }
 
-    /// Enables or disables the DHT.
-    pub async fn switch(&self, on: bool) {
-        self.lookup.client.switch(on).await;
-    }
-
     /// Whether the DHT is enabled.
     #[must_use]
     pub fn is_on(&self) -> bool {

@@ -104,13 +104,6 @@ impl Request {
         self.device
     }
 
-    /// 16 random bytes that identify the request, so that the authorizing device can reject a
-    /// replay.
-    #[must_use]
-    pub fn nonce(&self) -> [u8; 16] {
-        self.nonce
-    }
-
     /// Encodes the request as [`REQUEST_PREFIX`] and 160 characters of lowercase base32.
     ///
     /// Decoding ignores case, so the code can be uppercased for the alphanumeric mode of QR codes.

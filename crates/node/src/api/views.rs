@@ -92,12 +92,6 @@ impl Snapshot<'_> {
             .transpose()
     }
 
-    /// The JSON form of the posts of a page.
-    pub fn views(&self, hits: &[Hit]) -> Result<Vec<PostView>, ReadError> {
-        let view = |hit: &Hit| self.with_audience(ItemView::new(hit.account, &hit.item));
-        hits.iter().map(view).collect()
-    }
-
     pub(super) fn with_audience(&self, item: ItemView) -> Result<PostView, ReadError> {
         let audience = self.audience(item.account, item.id)?;
         let mut audience = audience.map(|audience| audience.label().to_owned());

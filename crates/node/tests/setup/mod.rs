@@ -1,13 +1,14 @@
 //! Fixture: a data directory whose wallet is a test key, with no password or keystore.
 
-use ourspace_node::{Home, home::put_account};
+use ourspace_node::{Home, home::put_account, reading::view::ItemView};
 use ourspace_protocol::{
     account::Account,
+    feed::model::ItemId,
     grant::{Grant, PUBLISH},
     time::Millis,
     verify::{KnownGrants, verify_grant},
 };
-use ourspace_store::StoreError;
+use ourspace_store::{Search, StoreError};
 use ourspace_testkit::signing::{DAY, NOW, TestKey, sign_grant};
 use ourspace_wallet::device;
 use tempfile::TempDir;
@@ -32,6 +33,38 @@ impl Setup {
     /// Creates a device whose grant runs from a month before [`NOW`] to 300 days after.
     pub(crate) fn new() -> Self {
         Self::of("compose")
+    }
+
+    /// One of the user's items.
+    pub(crate) fn item(&self, id: ItemId) -> ItemView {
+        let own = self.account();
+        let item = self.home.store().read().unwrap().item(own, id).unwrap();
+        ItemView::new(own, &item.unwrap())
+    }
+
+    /// The user's newest posts.
+    pub(crate) fn timeline(&self) -> Vec<ItemView> {
+        let own = self.account();
+        let items = self.home.store().read().unwrap().timeline(own, None, 9);
+        Vec::from_iter(items.unwrap().iter().map(|item| ItemView::new(own, item)))
+    }
+
+    /// All posts that contain the words, if there are only a few.
+    pub(crate) fn search(&self, query: &str) -> Vec<ItemView> {
+        let search = Search {
+            query,
+            account: None,
+            from: None,
+            limit: 9,
+        };
+        let found = self.home.store().read().unwrap().search(&search).unwrap();
+        assert_eq!(found.next, None);
+        Vec::from_iter(
+            found
+                .hits
+                .iter()
+                .map(|hit| ItemView::new(hit.account, &hit.item)),
+        )
     }
 
     /// Like `new`, for the account of the named test key.

@@ -64,12 +64,6 @@ impl Spacing {
         (self.0 * wanted as f64 * 2_f64.powi(128)) as u128
     }
 
-    /// Whether `node` is in the region around `place` expected to contain `wanted` nodes.
-    #[must_use]
-    pub fn holds(self, wanted: usize, node: &Key, position: &Key) -> bool {
-        self.expected(&distance(node, position)) <= wanted as f64
-    }
-
     /// Detects a Sybil cluster around `place` and returns its radius. False positives, about 1%,
     /// only cost extra lookups.
     #[must_use]
@@ -87,26 +81,6 @@ impl Spacing {
         };
         let last = far.iter().enumerate().rfind(crowded);
         last.map(|(_, far)| *far)
-    }
-
-    /// Additional lookup keys whose hashes cover the subtrees of the region expected to contain
-    /// `wanted` nodes. A cluster around `place` ranks farthest from these keys.
-    ///
-    /// Kademlia hashes lookup keys, so they are found by brute force. In a network of millions of
-    /// nodes that becomes too expensive, and the smaller subtrees are skipped.
-    #[must_use]
-    pub fn aims(self, position: &Key, wanted: usize, rng: &mut Rng) -> Vec<Key> {
-        let region = self.0 * wanted as f64;
-        // The smallest subtree that holds the region.
-        let begin = (-region.log2()).floor().max(0.0) as usize;
-        let parts = begin..(begin + EXTRA_LOOKUPS).min(64);
-        parts
-            .filter_map(|bit| {
-                let mut part = *position;
-                part[bit / 8] ^= 0x80 >> (bit % 8);
-                key_within(&part, bit + 1, rng.roll())
-            })
-            .collect()
     }
 }
 

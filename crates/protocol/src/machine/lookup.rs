@@ -62,18 +62,6 @@ impl<P: Copy + Ord> Lookup<P> {
         }
     }
 
-    /// The account being looked up.
-    #[must_use]
-    pub fn account(&self) -> Account {
-        self.account
-    }
-
-    /// The newest records so far.
-    #[must_use]
-    pub fn heads(&self) -> &Heads {
-        &self.heads
-    }
-
     /// Processes a DHT entry from `peer` (`None` if local) and returns its new records. Invalid
     /// records are skipped individually, so that adding one cannot hide a valid record.
     ///

@@ -97,14 +97,6 @@ impl<'s> Stage<'s> {
         Ok(dag)
     }
 
-    /// Starts receiving a file larger than 1 MiB in chunks. Other files may be added meanwhile.
-    ///
-    /// # Errors
-    /// [`StoreError`] on a disk error.
-    pub fn receive(&self) -> Result<Incoming<'s>, StoreError> {
-        Incoming::new(self.volumes)
-    }
-
     /// Like [`receive`](Self::receive), but keeps received chunks as a
     /// [`PartialFile`](crate::PartialFile) for the next call.
     ///

@@ -17,7 +17,8 @@ use crate::{
     steps::{Observer, Step},
 };
 
-/// Migrations, oldest first. The first creates schema version 1.
+/// Migrations, oldest first. The first creates schema version 1. Those after release 0.1.0 only add tables, up to any
+/// `WRITERS_ONLY`.
 const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0001_initial.sql"),
     include_str!("../../migrations/0002_network.sql"),
@@ -32,36 +33,6 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0011_keepers.sql"),
     include_str!("../../migrations/0012_authored.sql"),
     include_str!("../../migrations/0013_last_whole.sql"),
-    ADDED[0],
-    ADDED[1],
-    ADDED[2],
-    ADDED[3],
-    ADDED[4],
-    ADDED[5],
-    ADDED[6],
-    ADDED[7],
-    ADDED[8],
-    ADDED[9],
-    ADDED[10],
-    ADDED[11],
-    ADDED[12],
-    ADDED[13],
-    ADDED[14],
-    ADDED[15],
-    ADDED[16],
-    ADDED[17],
-    ADDED[18],
-    ADDED[19],
-    ADDED[20],
-    ADDED[21],
-    ADDED[22],
-    ADDED[23],
-    ADDED[24],
-    ADDED[25],
-];
-
-/// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 26] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -89,8 +60,9 @@ const ADDED: [&str; 26] = [
     include_str!("../../migrations/0038_threads.sql"),
     include_str!("../../migrations/0039_repairs.sql"),
 ];
+
 const WRITERS_ONLY: &str = "-- Writers only";
-/// The layouts of releases 0.1.0 to 0.5.0. They can be read without the rest of [`ADDED`].
+/// The layouts of releases 0.1.0 to 0.5.0. They can be read without the later migrations.
 pub(crate) const RELEASED: [i64; 5] = [13, 16, 21, 31, 38];
 /// The first layout in which `followed` has the column `is_followed`.
 const HAS_IS_FOLLOWED: i64 = 25;

@@ -134,11 +134,6 @@ impl Private<'_> {
         self.items(rest, [])
     }
 
-    /// The replies in an encrypted thread.
-    pub fn replies(&self, root: PostId, limit: usize) -> Result<Vec<PrivateItem>, StoreError> {
-        self.replies_in(None, root, limit)
-    }
-
     /// The same for a thread that may be in a community. Anyone can name its first post from elsewhere.
     pub fn replies_in(
         &self,

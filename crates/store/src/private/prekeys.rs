@@ -21,16 +21,6 @@ pub struct Prekey {
 }
 
 impl Private<'_> {
-    pub fn prekey(&self, account: Account, device: Account) -> Result<Option<Prekey>, StoreError> {
-        let sql = "SELECT serial, after FROM prekey WHERE address = ? AND device = ?";
-        self.one(sql, [account.0, device.0], |row| {
-            Ok(Prekey {
-                serial: uint(row, 0)?,
-                after: row.get(1)?,
-            })
-        })
-    }
-
     /// An account's devices with a current grant, each with the date of its key and its prekey. The vault is not one.
     pub fn current_devices(
         &self,

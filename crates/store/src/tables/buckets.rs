@@ -5,6 +5,8 @@
 //! stored in the bucket with the number they map to. A lookup therefore returns candidates, of
 //! which one in several hundred is a false positive: the caller must compare the full digest.
 
+use super::dir_codec::{put_number, take_number};
+
 /// Number of digest bits that are indexed.
 const PRECISION: u32 = 30;
 /// Log2 of the maximum bucket count.
@@ -69,7 +71,7 @@ pub(crate) fn encode(bits: Bits, entries: &mut Vec<Entry>) -> Vec<u8> {
     for &(prefix, number) in entries.iter() {
         let rest = bits.rest(prefix).to_be_bytes();
         out.extend_from_slice(rest.get(4 - bytes..).unwrap_or_default());
-        put(&mut out, number.wrapping_sub(last).cast_unsigned());
+        put_number(&mut out, number.wrapping_sub(last).cast_unsigned());
         last = number;
     }
     out
@@ -86,7 +88,9 @@ pub(crate) fn decode(bits: Bits, bucket: i64, mut bytes: &[u8]) -> Vec<Entry> {
             .iter()
             .fold(0, |value, byte| value << 8 | u32::from(*byte));
         bytes = more;
-        let Some(step) = take(&mut bytes) else { break };
+        let Some(step) = take_number(&mut bytes) else {
+            break;
+        };
         if size == 0 {
             break;
         }
@@ -94,28 +98,6 @@ pub(crate) fn decode(bits: Bits, bucket: i64, mut bytes: &[u8]) -> Vec<Entry> {
         entries.push((high | bits.rest(value), last));
     }
     entries
-}
-
-/// LEB128.
-fn put(out: &mut Vec<u8>, mut number: u64) {
-    while number > 0x7f {
-        out.push(number.to_le_bytes()[0] | 0x80);
-        number >>= 7;
-    }
-    out.push(number.to_le_bytes()[0]);
-}
-
-fn take(bytes: &mut &[u8]) -> Option<u64> {
-    let mut number = 0u64;
-    for shift in (0..64).step_by(7) {
-        let (&byte, rest) = bytes.split_first()?;
-        *bytes = rest;
-        number |= u64::from(byte & 0x7f) << shift;
-        if byte & 0x80 == 0 {
-            return Some(number);
-        }
-    }
-    None
 }
 
 #[cfg(test)]

@@ -67,12 +67,6 @@ fn digest_of(path: &str) -> Vec<u8> {
 }
 
 impl Feed<'_> {
-    /// The feed's account.
-    #[must_use]
-    pub fn account(&self) -> Account {
-        self.account
-    }
-
     /// Changes with the public follow list. It is the root, unless the list has been rendered since.
     pub fn follows_version(&self) -> Result<Option<Cid>, StoreError> {
         if let Some((_, cid, _)) = self.about::<FollowLinks>(FOLLOW_LINKS)?.first() {

@@ -96,7 +96,7 @@ pub(crate) fn filtered(
     Ok(found)
 }
 
-/// Like [`unread`], with only those that are `shown`.
+/// The unread notifications that are `shown`, and the time up to which they were read.
 pub(crate) fn filtered_unread(
     reader: &Reader<'_>,
     own: Account,
@@ -121,17 +121,6 @@ fn cursor(kept: &KeptNotice) -> Cursor {
     let (account, id) = kept.key;
     let date = kept.entry.date;
     Cursor::new(account, ItemKey { date, id })
-}
-
-/// Returns up to `limit` unread notifications in arrival order, and the time with which to
-/// [mark](mark_read) them as read.
-///
-/// # Errors
-/// [`ReadError`].
-pub fn unread(home: &Home, limit: usize) -> Result<(Vec<NotificationView>, Millis), ReadError> {
-    let own = home.account()?;
-    let all = |_: &str, _| Ok(true);
-    filtered_unread(&home.store().read()?, own, limit, all)
 }
 
 /// Maximum notices scanned for the unread count.
@@ -218,14 +207,4 @@ pub fn mark_read(home: &Home, until: Option<Millis>) -> Result<(), ReadError> {
         .store()
         .write(|writer| writer.put_setting(READ, &until));
     Ok(marked?)
-}
-
-/// Finds an item in a stored feed or a notice.
-///
-/// # Errors
-/// [`ReadError`].
-pub fn item(home: &Home, account: Account, id: ItemId) -> Result<Option<ItemView>, ReadError> {
-    let reader = home.store().read()?;
-    let item = find_item(&reader, account, id)?;
-    Ok(item.map(|item| ItemView::new(account, &item)))
 }

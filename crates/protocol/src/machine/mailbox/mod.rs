@@ -196,20 +196,6 @@ impl Mailbox {
         }
     }
 
-    /// Removes expired notices and returns their keys.
-    pub fn expire(&mut self, now: Millis) -> Vec<Key> {
-        let old: Vec<Key> = self
-            .entries
-            .iter()
-            .filter(|(_, entry)| is_expired(entry, now))
-            .map(|(key, _)| *key)
-            .collect();
-        for key in &old {
-            self.remove(key);
-        }
-        old
-    }
-
     /// The checksum of each bucket.
     #[must_use]
     pub fn sums(&self) -> Sums {
