@@ -55,9 +55,6 @@ impl Spool {
     }
 
     /// Copies `input`, which must not exceed `most` bytes. Returns the rewound file and its size.
-    ///
-    /// # Errors
-    /// [`SpoolError`].
     pub(super) fn fill(
         mut self,
         input: &mut dyn Read,

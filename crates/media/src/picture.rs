@@ -32,7 +32,7 @@ const LINK_PREVIEW: u32 = 1200;
 /// Memory limit in bytes for decoding one image, including its file. With resizing and encoding,
 /// the total stays below 1 GB.
 const MEMORY: u64 = 830_000_000;
-/// The same for a picture that the user did not choose.
+/// The memory limit for decoding a picture that the user did not choose.
 const REMOTE_MEMORY: u64 = 330_000_000;
 /// A picture whose sides differ by more than this, in tenths, is long: a scrolling screenshot or
 /// a panorama. It is scaled by its shorter side, so that text stays readable.

@@ -31,17 +31,11 @@ impl Autostart {
     }
 
     /// Starts the installed service. Call it only if the node does not run.
-    ///
-    /// # Errors
-    /// [`AutostartError`].
     pub fn start(&self) -> Result<(), AutostartError> {
         service::start(&self.name)
     }
 
     /// Removes the service, if there is one. A running node keeps running.
-    ///
-    /// # Errors
-    /// [`AutostartError`].
     pub fn uninstall(&self) -> Result<(), AutostartError> {
         let Some(path) = service::path(&self.name).ok().filter(|path| path.exists()) else {
             return Ok(());

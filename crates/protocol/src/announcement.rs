@@ -57,9 +57,6 @@ pub struct Announcement {
 
 impl Announcement {
     /// Verifies an untrusted announcement.
-    ///
-    /// # Errors
-    /// [`AnnouncementError`].
     pub fn check(
         record: &[u8],
         delta: Option<&[u8]>,

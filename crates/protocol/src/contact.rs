@@ -54,9 +54,6 @@ pub struct Entry<'a> {
 
 impl<'a> Entry<'a> {
     /// Encodes and signs an entry.
-    ///
-    /// # Errors
-    /// [`SignerError`].
     pub fn sign(
         key: &DhtKey,
         issued: Millis,
@@ -69,9 +66,6 @@ impl<'a> Entry<'a> {
     }
 
     /// Checks an entry that was stored under `key`.
-    ///
-    /// # Errors
-    /// [`EntryError`].
     pub fn verify(key: &DhtKey, bytes: &'a [u8], now: Millis) -> Result<Self, EntryError> {
         let (body, signature) = bytes.split_last_chunk().ok_or(EntryError::Size)?;
         let (issued, payload) = body.split_first_chunk().ok_or(EntryError::Size)?;

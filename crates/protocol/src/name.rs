@@ -56,9 +56,6 @@ impl FromStr for Name {
 
 impl Name {
     /// Parses a name, or the URL of a domain's home page.
-    ///
-    /// # Errors
-    /// [`NameError`].
     pub fn pasted(text: &str) -> Result<Self, NameError> {
         let text = text.split_once("://").map_or(text, |(_, rest)| rest);
         text.trim().trim_end_matches('/').parse()

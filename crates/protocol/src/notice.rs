@@ -152,9 +152,6 @@ pub struct Notice {
 
 impl Notice {
     /// Verifies an untrusted record and delta.
-    ///
-    /// # Errors
-    /// [`NoticeError`].
     pub fn check(
         record: &[u8],
         delta: &[u8],

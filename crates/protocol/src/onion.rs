@@ -79,9 +79,6 @@ impl Onion {
     }
 
     /// Decodes the key, checksum and version, as a multiaddr holds them.
-    ///
-    /// # Errors
-    /// [`OnionError`].
     pub fn from_bytes(bytes: &[u8; 35]) -> Result<Self, OnionError> {
         let onion = Self(*bytes.first_chunk().ok_or(OnionError::Form)?);
         match bytes {

@@ -137,9 +137,6 @@ impl Rendezvous {
     /// Announces that the local `port` serves an account's newest record, unless enough other peers
     /// do. This reveals the machine's address, so use it only on reachable nodes, for the user's
     /// feed or for mirrors whose owner agreed.
-    ///
-    /// # Errors
-    /// [`RendezvousError`].
     pub async fn announce(
         &self,
         account: Account,
@@ -151,9 +148,6 @@ impl Rendezvous {
     }
 
     /// Announces a GitTorrent seeder at `port` of this machine, unless there are enough others.
-    ///
-    /// # Errors
-    /// [`RendezvousError`].
     pub async fn announce_seeder(
         &self,
         key: SwarmKey,
@@ -194,9 +188,6 @@ impl Rendezvous {
 
     /// Announces an OurSpace node at the local `port`, with a probability suited to a network of
     /// about `nodes` nodes.
-    ///
-    /// # Errors
-    /// [`RendezvousError`].
     pub async fn announce_here(
         &self,
         port: u16,
@@ -215,9 +206,6 @@ impl Rendezvous {
     /// Announces an OurSpace node at the local `port`, without assuming a network size. Uses shard
     /// 0 until it is full, so that the first search in a small network finds every node; then a
     /// random shard, with a probability that falls as it fills.
-    ///
-    /// # Errors
-    /// [`RendezvousError`].
     pub async fn announce_node(
         &self,
         port: u16,

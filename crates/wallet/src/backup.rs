@@ -86,10 +86,8 @@ pub enum BackupError {
         /// Plaintext length.
         at: u64,
     },
-    /// See [`KdfError`].
     #[error(transparent)]
     Parameters(#[from] KdfError),
-    /// See [`RandomError`].
     #[error(transparent)]
     Random(#[from] RandomError),
 }

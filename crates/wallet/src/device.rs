@@ -54,7 +54,6 @@ pub enum DeviceError {
         /// Path of the key file.
         path: PathBuf,
     },
-    /// See [`KeyError`].
     #[error(transparent)]
     Key(#[from] KeyError),
     /// See [`FileError`]; use [`FileError::is_not_found`] to detect a missing key.

@@ -78,9 +78,6 @@ pub fn parse_signature(text: &str) -> Result<Signature, ElsewhereError> {
 }
 
 /// Parses and normalizes a signature from raw bytes.
-///
-/// # Errors
-/// See [`parse_signature`].
 pub fn from_bytes(bytes: &[u8]) -> Result<Signature, ElsewhereError> {
     let Some(rs) = bytes.first_chunk::<64>() else {
         return Err(ElsewhereError::Length { bytes: bytes.len() });

@@ -78,7 +78,6 @@ pub enum JoinError {
     /// The grant failed verification.
     #[error("invalid device authorization: {0}")]
     Refused(#[from] Refusal),
-    /// See [`RandomError`].
     #[error(transparent)]
     Random(#[from] RandomError),
 }
@@ -159,9 +158,6 @@ pub fn encode_answer(grant: &SignedGrant) -> String {
 /// Decodes a confirmation code and checks that its grant is valid and for `device`.
 ///
 /// The caller must check expiry, because this crate does not read the clock.
-///
-/// # Errors
-/// [`JoinError`].
 pub fn decode_answer(text: &str, device: &Account) -> Result<Verified<SignedGrant>, JoinError> {
     let coded = after_prefix(text, ANSWER, ANSWER_PREFIX)?;
     let bytes = BASE64URL_NOPAD

@@ -26,7 +26,6 @@ pub enum KeyError {
     /// Zero, or not below the order of the group (SEC 2).
     #[error("not a valid secp256k1 key: zero or too large")]
     OutOfRange,
-    /// See [`RandomError`].
     #[error(transparent)]
     Random(#[from] RandomError),
 }

@@ -68,7 +68,6 @@ pub enum MnemonicError {
     /// The phrase yields no valid key (one in 2^127). Generate another.
     #[error("this phrase does not produce a valid key")]
     NoKey,
-    /// See [`RandomError`].
     #[error(transparent)]
     Random(#[from] RandomError),
 }

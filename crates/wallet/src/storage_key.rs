@@ -33,8 +33,6 @@ pub fn wrap_with_password(key: &StorageKey, password: &str) -> Option<String> {
     String::from_utf8(json.ok()?).ok()
 }
 
-/// # Errors
-/// [`KeystoreError`].
 pub fn unwrap_with_password(wrapped: &str, password: &str) -> Result<StorageKey, KeystoreError> {
     let key = keystore::decrypt(wrapped.as_bytes(), password)?;
     Ok(StorageKey(Zeroizing::new(*key.expose())))

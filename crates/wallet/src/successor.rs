@@ -46,7 +46,6 @@ pub enum SuccessorError {
         /// The file.
         path: PathBuf,
     },
-    /// See [`FileError`].
     #[error(transparent)]
     File(#[from] FileError),
 }
@@ -98,9 +97,6 @@ impl Successor {
     }
 
     /// Loads a successor file.
-    ///
-    /// # Errors
-    /// [`SuccessorError`].
     pub fn load(path: &Path) -> Result<Self, SuccessorError> {
         let (json, _) = files::read(path, SUCCESSOR_BYTES)?;
         parse(&json).ok_or_else(|| SuccessorError::Damaged {

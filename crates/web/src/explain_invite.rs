@@ -12,9 +12,6 @@ impl Explain {
     }
 
     /// A message with the user's name, how to install OurSpace, and their invite link.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn invitation(self, node: &Node, link: &str) -> Result<String, ReadError> {
         let name = node.snapshot()?.profile(node.account())?.display_name.value;
         let name = if name.is_empty() {

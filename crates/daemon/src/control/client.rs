@@ -16,7 +16,7 @@ use crate::{error::Result, status::NetworkView};
 
 /// How long to wait for a response before treating the node as unresponsive.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same for a request that takes the node no work.
+/// The timeout of a request that takes the node no work.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The error for a response that timed out.

@@ -143,7 +143,7 @@ impl Roster {
         Self::replay(operations, &mut |_, _| {})
     }
 
-    /// The same. It passes each operation to `observe` in order of date, with the state after it.
+    /// Computes the roster, and passes each operation to `observe` in order of date, with the state after it.
     pub fn replay(
         operations: &[SignedOperation],
         observe: &mut dyn FnMut(&SignedOperation, &Self),

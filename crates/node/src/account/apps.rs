@@ -31,7 +31,6 @@ pub enum AppError {
     /// No such request is waiting.
     #[error("this sign-in is unknown or has expired; start again in the app")]
     Expired,
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
 }

@@ -34,16 +34,12 @@ pub enum InitError {
         "the successor phrase is the same as the recovery phrase; use a different one, or anyone with the recovery phrase has both"
     )]
     OwnSuccessor,
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// See [`KeystoreError`].
     #[error(transparent)]
     Keystore(#[from] KeystoreError),
-    /// See [`DeviceError`].
     #[error(transparent)]
     Device(#[from] DeviceError),
-    /// See [`SuccessorError`].
     #[error(transparent)]
     Successor(#[from] SuccessorError),
     /// A directory could not be created or moved.
@@ -65,7 +61,6 @@ pub enum InitError {
         "no device authorization is waiting for a signature; run `ourspace init --wallet ADDRESS` to create one"
     )]
     NothingPending,
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
 }

@@ -153,9 +153,6 @@ pub fn set_aside(home: &Home) -> Result<Option<PathBuf>, InitError> {
 }
 
 /// Creates the device key and its grant, signed by `wallet`, but not yet the account.
-///
-/// # Errors
-/// [`InitError`].
 pub fn prepare(
     home: &Home,
     wallet: &SecretKey,
@@ -203,9 +200,6 @@ pub fn finish(
 
 /// Creates an account for the demo. Its account key is not stored, which saves the time of
 /// encrypting it, so the account cannot be renewed or spend money.
-///
-/// # Errors
-/// [`InitError`].
 pub fn disposable(home: &Home, wallet: &SecretKey, now: Millis) -> Result<Made, InitError> {
     let prepared = prepare(home, wallet, None, now)?;
     establish(home, &prepared.identity, Origin::Elsewhere, None, now)
@@ -229,9 +223,6 @@ pub fn resume(home: &Home, password: &str, now: Millis) -> Result<Made, InitErro
 }
 
 /// Creates the device key and a grant for an external wallet to sign.
-///
-/// # Errors
-/// [`InitError`].
 pub fn draft_elsewhere(
     home: &Home,
     account: Account,
@@ -245,9 +236,6 @@ pub fn draft_elsewhere(
 }
 
 /// Stores a draft grant until the wallet signs it. Call this after showing the successor phrase.
-///
-/// # Errors
-/// [`InitError`].
 pub fn wait_elsewhere(
     home: &Home,
     grant: &Grant,

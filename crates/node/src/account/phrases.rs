@@ -39,9 +39,6 @@ fn file_key(key: &SecretKey, salt: &[u8]) -> Key {
 }
 
 /// Stores the phrases of an account that is about to be created.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn keep(home: &Home, key: &SecretKey, phrases: [&Mnemonic; 2]) -> Result<(), StoreError> {
     seal(home, key, phrases.map(Mnemonic::entropy))
 }

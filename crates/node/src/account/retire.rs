@@ -37,9 +37,6 @@ pub enum RetireError {
 }
 
 /// Where [`retire`] moves a data directory: beside it, under a name with the account's address.
-///
-/// # Errors
-/// [`RetireError`].
 pub fn destination(home: &Home) -> Result<PathBuf, RetireError> {
     let path = std::path::absolute(home.path())?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -55,9 +52,6 @@ pub fn destination(home: &Home) -> Result<PathBuf, RetireError> {
 }
 
 /// Checks that a statement is signed by the successor of a data directory's account.
-///
-/// # Errors
-/// [`RetireError`].
 pub fn check_successor(
     home: &Home,
     statement: &SignedSuccession,

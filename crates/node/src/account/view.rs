@@ -78,9 +78,6 @@ pub struct Whoami {
 }
 
 /// Summarizes the local account and device.
-///
-/// # Errors
-/// [`IdentityError`].
 pub fn whoami(home: &Home, now: Millis) -> Result<Whoami, IdentityError> {
     let identity = Identity::load(home)?;
     let heads = home.store().read()?.heads(identity.account)?;

@@ -59,9 +59,6 @@ impl<'n> OtherNetworks<'n> {
 
     /// Connects an account, or renews its login or changes its relays. For Mastodon, a call without
     /// a code returns the URL at which the user gets one; the second call must be on the same `Node`.
-    ///
-    /// # Errors
-    /// [`ForeignError`].
     pub fn connect(
         self,
         network: Network,
@@ -163,9 +160,6 @@ impl<'n> OtherNetworks<'n> {
     }
 
     /// Signs out of an account and deletes what was read through it. A Nostr key is kept.
-    ///
-    /// # Errors
-    /// [`ForeignError`].
     pub fn disconnect(self, network: Network) -> Result<(), ForeignError> {
         let client = self.signed_in_client(network);
         self.0.home().write(|writer| {
@@ -201,9 +195,6 @@ impl<'n> OtherNetworks<'n> {
     }
 
     /// Makes a connected account's bio and the user's profile name each other, or undoes that.
-    ///
-    /// # Errors
-    /// [`ForeignError`].
     pub fn link(self, network: Network, on: bool) -> Result<(), ForeignError> {
         let mut client = self.signed_in_client(network)?;
         client.change(Change::Bio(&people::bio_line(self.0.account()), on))?;
@@ -228,9 +219,6 @@ impl<'n> OtherNetworks<'n> {
     }
 
     /// Sends the pending and failed items of the outbox again now.
-    ///
-    /// # Errors
-    /// [`ForeignError`].
     pub fn retry_outbox(self) -> Result<(), ForeignError> {
         self.0
             .home()
@@ -239,9 +227,6 @@ impl<'n> OtherNetworks<'n> {
     }
 
     /// The connected accounts, the outbox and the cache.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn all(self) -> Result<Connections, ReadError> {
         let snapshot = self.0.snapshot()?;
         let private = snapshot.reader.private()?;
@@ -261,9 +246,6 @@ impl<'n> OtherNetworks<'n> {
     }
 
     /// Every Nostr key that was connected, the current one first. The HTTP API does not offer this.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn nostr_keys(self) -> Result<Vec<NostrKey>, ReadError> {
         let key = |one: Connection| NostrKey {
             npub: one.session.user.handle,

@@ -28,9 +28,6 @@ impl AddressBook<'_> {
     }
 
     /// Makes the user findable by an identifier: by mutual contacts, or by `anyone` who knows it.
-    ///
-    /// # Errors
-    /// [`ContactError`].
     pub fn be_findable(self, identifier: &Identifier, anyone: bool) -> Result<(), ContactError> {
         Identity::load(self.0.home())?;
         self.change(|writer, now| book::add_own(writer, now, identifier, anyone))
@@ -78,9 +75,6 @@ impl AddressBook<'_> {
     }
 
     /// Starts the background search for all contacts, or starts it over.
-    ///
-    /// # Errors
-    /// [`ContactError`].
     pub fn find_all(self) -> Result<(), ContactError> {
         self.change(book::search)
     }
@@ -98,9 +92,6 @@ impl AddressBook<'_> {
     }
 
     /// The user's identifiers, the size of the address book, and the progress of the search.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn status(self) -> Result<ContactStatus, ReadError> {
         let state = self.0.daemon().contact_search_state();
         view::status(&self.0.home().store().read()?, state)

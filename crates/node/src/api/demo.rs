@@ -29,9 +29,6 @@ const STARTUP_POLLS: usize = 120;
 impl Node {
     /// Follows the accounts that [`Daemon::start_demo`](super::Daemon::start_demo) returned,
     /// replacing those of an earlier demo.
-    ///
-    /// # Errors
-    /// [`FollowError`].
     pub fn follow_demo(&self, accounts: Vec<Account>) -> Result<(), FollowError> {
         if DEMO_ACCOUNTS.get(self.home())? != accounts {
             self.remove_demo()?;
@@ -51,9 +48,6 @@ impl Node {
 
     /// Has a demo account reply to the user's next public post, and notifies of the reply. Returns
     /// then, or when the demo is removed.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub async fn answer_first_post(&self) -> Result<(), ReadError> {
         offload!(self, [], |node| node.answer_first_post());
         let accounts = DEMO_ACCOUNTS.get(self.home())?;
@@ -144,9 +138,6 @@ impl Node {
     }
 
     /// Unfollows the demo accounts, and deletes the user's replies and reactions to them.
-    ///
-    /// # Errors
-    /// [`FollowError`].
     pub fn remove_demo(&self) -> Result<(), FollowError> {
         let accounts = DEMO_ACCOUNTS.get(self.home())?;
         if accounts.is_empty() {

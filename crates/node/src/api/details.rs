@@ -186,7 +186,7 @@ impl Snapshot<'_> {
         })
     }
 
-    /// The same by ID, if the item is stored.
+    /// The details of an item, if it is stored.
     pub fn details_of(
         &self,
         account: Account,
@@ -197,14 +197,14 @@ impl Snapshot<'_> {
             .transpose()
     }
 
-    /// The same for the posts of a page.
+    /// The details of each post on a page.
     pub fn page_details(&self, hits: &[Hit]) -> Result<Vec<PostDetails>, ReadError> {
         hits.iter()
             .map(|hit| self.details(hit.account, &hit.item))
             .collect()
     }
 
-    /// The same for the [upcoming events](Self::upcoming_events).
+    /// The details of the [upcoming events](Self::upcoming_events).
     pub fn upcoming_event_details(&self) -> Result<Vec<PostDetails>, ReadError> {
         let all = self.upcoming_events()?;
         all.iter()
@@ -212,7 +212,7 @@ impl Snapshot<'_> {
             .collect()
     }
 
-    /// The same for a thread.
+    /// The details of a thread's posts.
     pub fn thread_details(&self, thread: &Thread) -> Result<ThreadDetails, ReadError> {
         let mut replies = Vec::new();
         for reply in &thread.replies {
@@ -237,7 +237,7 @@ impl Snapshot<'_> {
         })
     }
 
-    /// The same for notifications.
+    /// The details of each notification.
     pub fn notification_details(
         &self,
         all: Vec<Notification>,

@@ -32,7 +32,6 @@ pub enum DisplayNameError {
     /// These accounts, and perhaps more, have it.
     #[error("more than one account has that name; use the full name or the address: {}", list(.0))]
     Ambiguous(Vec<(Account, String)>),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
 }

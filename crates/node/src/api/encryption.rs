@@ -24,9 +24,6 @@ const SPARE_BYTES: u64 = 4_000_000;
 
 impl Node {
     /// Whether the data directory is encrypted.
-    ///
-    /// # Errors
-    /// [`StoreError`].
     pub fn encryption(&self) -> Result<Encryption, StoreError> {
         encryption::state(self.home().path())
     }

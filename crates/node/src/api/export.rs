@@ -12,22 +12,16 @@ pub enum KeepError {
     /// The node may run in any working directory.
     #[error("the folder must be an absolute path")]
     Relative,
-    /// See [`BaseUrlError`].
     #[error(transparent)]
     BaseUrl(#[from] BaseUrlError),
-    /// See [`ExportError`].
     #[error(transparent)]
     Export(#[from] ExportError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
 }
 
 impl Node {
     /// The folder that is kept up to date, if there is one.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn kept_export(&self) -> Result<Option<KeptExport>, HomeError> {
         Ok(KeptExport::get(&self.home().store().read()?)?)
     }
@@ -51,9 +45,6 @@ impl Node {
     }
 
     /// Stops updating the folder, and leaves its files.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn stop_exporting(&self) -> Result<(), HomeError> {
         KeptExport::set(self.home(), None)
     }

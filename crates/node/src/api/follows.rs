@@ -37,16 +37,12 @@ pub enum FollowsError {
     /// Nicknames are part of the public follow list.
     #[error("a quiet follow cannot have a nickname, because nicknames are public")]
     QuietTitle,
-    /// See [`FollowError`].
     #[error(transparent)]
     Follow(#[from] FollowError),
-    /// See [`WebFeedError`].
     #[error(transparent)]
     Web(#[from] WebFeedError),
-    /// See [`LookupError`].
     #[error(transparent)]
     Name(#[from] LookupError),
-    /// See [`FriendError`].
     #[error(transparent)]
     Friend(#[from] FriendError),
     /// A friend's posts arrive with their feed.
@@ -134,9 +130,6 @@ impl Followed {
 impl Node {
     /// Follows a target, or changes the options of an existing follow. The data directory may be
     /// open for reading only.
-    ///
-    /// # Errors
-    /// [`FollowsError`].
     pub fn follow(
         &self,
         target: &FollowTarget,
@@ -305,9 +298,6 @@ impl Node {
     }
 
     /// Ends a follow and deletes its mirror. Returns the account or URL that the target stood for.
-    ///
-    /// # Errors
-    /// [`FollowsError`].
     pub fn unfollow(&self, target: &FollowTarget) -> Result<Followee, FollowsError> {
         if let FollowTarget::Account(account) = *target
             && let Some(network) = Network::of(account)
@@ -373,9 +363,6 @@ impl Node {
     }
 
     /// A target as an entry of the public follow list. A domain that names no account is its website.
-    ///
-    /// # Errors
-    /// [`FollowsError`].
     pub fn followee(&self, target: &FollowTarget) -> Result<Followee, FollowsError> {
         let url = match target {
             FollowTarget::Account(account) => return Ok(Followee::Account(*account)),
@@ -410,9 +397,6 @@ impl Node {
     }
 
     /// Sets the storage limit for all media, in bytes, and evicts what exceeds it.
-    ///
-    /// # Errors
-    /// [`MirrorError`].
     pub fn set_storage_limit(&self, bytes: u64) -> Result<(), MirrorError> {
         mirror::limit(self.home(), bytes)?;
         self.daemon().wake(Wake::Resync);
@@ -420,9 +404,6 @@ impl Node {
     }
 
     /// Pauses or resumes media downloads.
-    ///
-    /// # Errors
-    /// [`MirrorError`].
     pub fn pause_media(&self, paused: bool) -> Result<(), MirrorError> {
         mirror::pause(self.home(), paused)?;
         if !paused {

@@ -18,7 +18,7 @@ impl OtherNetworks<'_> {
         self.fetch_foreign(account, Some(post), wait);
     }
 
-    /// The same without other networks.
+    /// Fetches a post's replies from OurSpace alone, not from other networks.
     pub fn fetch_native_replies(self, account: Account, post: ItemId, wait: Duration) {
         if Network::of(account).is_none()
             && let Ok((author, root)) = self
@@ -90,9 +90,6 @@ impl OtherNetworks<'_> {
     }
 
     /// The file behind a media path of another network's post or profile, if the path is one.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn remote_file(
         self,
         account: Account,

@@ -35,9 +35,6 @@ impl Node {
     /// Looks up a Bluesky or Mastodon handle, an `npub` or a NIP-05 name, and returns the placeholder
     /// account to [`follow`](Self::follow). `None` if the text is to be parsed as a [`FollowTarget`]:
     /// it is something else, or a handle of which only the RSS feed can be followed.
-    ///
-    /// # Errors
-    /// [`ForeignError`].
     pub fn find_foreign(
         &self,
         text: &str,

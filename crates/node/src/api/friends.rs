@@ -74,7 +74,7 @@ impl Friends<'_> {
         }
     }
 
-    /// The same in a running node. A relay is encrypted for friends, so it first asks for removals.
+    /// Syncs friends' keys and relays in a running node. A relay is encrypted for friends, so it first asks for removals.
     pub(crate) async fn sync_online(self) -> Result<(), FriendError> {
         if !self.sync_keys()? || !relay::is_due(self.0.home())? {
             return Ok(());

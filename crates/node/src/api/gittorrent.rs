@@ -59,9 +59,6 @@ impl Node {
 
 impl Snapshot<'_> {
     /// The addresses in an account's newest record.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn addresses(&self, account: Account) -> Result<Vec<FeedAddress>, ReadError> {
         let heads = self.reader.heads(account)?;
         let record = heads.newest().map(|head| head.record());

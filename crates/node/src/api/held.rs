@@ -59,13 +59,10 @@ pub enum HeldError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// See [`ArticleError`].
     #[error(transparent)]
     Article(#[from] ArticleError),
-    /// See [`IdentityError`].
     #[error(transparent)]
     Identity(#[from] IdentityError),
 }

@@ -142,9 +142,6 @@ impl HostedSites {
     }
 
     /// Looks up what follows `/@` in a URL.
-    ///
-    /// # Errors
-    /// [`FindError`].
     pub fn find(&self, feeds: &PublicFiles, path: &str) -> Result<HostedPage, FindError> {
         let commits = self.pages().commits;
         let page = self.look_up(feeds, path)?;

@@ -29,13 +29,10 @@ pub enum ModerationError {
         "this is a web feed or an account on another service, and your public block list would reveal that you read it: mute it instead"
     )]
     WebFeed,
-    /// See [`MirrorError`].
     #[error(transparent)]
     Mirror(#[from] MirrorError),
-    /// See [`FollowError`].
     #[error(transparent)]
     Follow(#[from] FollowError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
     /// The store failed.
@@ -45,9 +42,6 @@ pub enum ModerationError {
 
 impl Moderation<'_> {
     /// Mutes an account, a word, a thread or a post, until a time or for ever.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn mute(self, muted: &Muted, until: Option<Millis>) -> Result<(), HomeError> {
         let store = self.0.home().store();
         store.write(|writer| writer.mute(muted, until))?;
@@ -56,9 +50,6 @@ impl Moderation<'_> {
     }
 
     /// Ends a mute.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn unmute(self, muted: &Muted) -> Result<(), HomeError> {
         self.0.home().store().write(|writer| writer.unmute(muted))?;
         self.0.refresh_clients();
@@ -67,9 +58,6 @@ impl Moderation<'_> {
 
     /// Deletes an account's feed or one file, and refuses it from now on. An account also leaves
     /// the public follow list.
-    ///
-    /// # Errors
-    /// [`ModerationError`].
     pub fn block(self, what: Purge) -> Result<(), ModerationError> {
         mirror::purge(self.0.home(), what)?;
         if let Purge::Account(account) = what {
@@ -83,9 +71,6 @@ impl Moderation<'_> {
     }
 
     /// Ends a block.
-    ///
-    /// # Errors
-    /// [`ModerationError`].
     pub fn unblock(self, what: Purge) -> Result<(), ModerationError> {
         mirror::unpurge(self.0.home(), what)?;
         if let Purge::Account(account) = what {
@@ -103,9 +88,6 @@ impl Moderation<'_> {
 
     /// Removes what was purged from the database log and, if no daemon runs, from the files.
     /// Returns whether the log could be emptied.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn erase_purged(self) -> Result<bool, HomeError> {
         let emptied = self.0.home().store().empty_log()?;
         while self.0.home().store().free_space()? {}
@@ -114,9 +96,6 @@ impl Moderation<'_> {
 
     /// Mutes an account and adds it to the public block list, replacing an earlier entry. The
     /// title is what plain feed readers show.
-    ///
-    /// # Errors
-    /// [`ModerationError`].
     pub fn add_to_block_list(
         self,
         account: Account,
@@ -145,9 +124,6 @@ impl Moderation<'_> {
 
     /// Removes an account from the public block list and unmutes it. An account that is muted
     /// but not listed stays muted.
-    ///
-    /// # Errors
-    /// [`ModerationError`].
     pub fn remove_from_block_list(self, account: Account) -> Result<(), ModerationError> {
         let store = self.0.home().store();
         let entries = block_lists::entries_for(&store.read()?, self.0.account(), account)?;
@@ -160,9 +136,6 @@ impl Moderation<'_> {
     }
 
     /// Subscribes to an account's block list, or unsubscribes.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn subscribe_to_block_list(self, author: Account, on: bool) -> Result<(), HomeError> {
         let store = self.0.home().store();
         store.write(|writer| block_lists::subscribe(writer, author, on))?;
@@ -171,9 +144,6 @@ impl Moderation<'_> {
     }
 
     /// Shows an account even if a subscribed block list names it, or stops doing so.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn exempt_from_block_lists(self, account: Account, on: bool) -> Result<(), HomeError> {
         let store = self.0.home().store();
         store.write(|writer| block_lists::exempt(writer, account, on))?;
@@ -183,9 +153,6 @@ impl Moderation<'_> {
 
     /// Changes the lists of people; empty lists are removed. Returns `false`, and changes
     /// nothing, if a limit would be exceeded.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn change_lists(self, change: impl FnOnce(&mut Lists)) -> Result<bool, HomeError> {
         let store = self.0.home().store();
         Ok(store.write(|writer| lists::change(writer, change))?)

@@ -62,13 +62,11 @@ pub enum ClaimError {
     /// The profile does not have this name.
     #[error("your profile does not claim {0}")]
     NotClaimed(Name),
-    /// See [`LookupError`].
     #[error(transparent)]
     Lookup(#[from] LookupError),
     /// The RPC endpoint for ENS.
     #[error(transparent)]
     Chain(#[from] ChainsError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
 }
@@ -124,9 +122,6 @@ impl Names<'_> {
 impl Names<'_> {
     /// The account that an address or a name means, for anything but a payment. A name that is
     /// bound to a follow, or that was checked today, needs no lookup.
-    ///
-    /// # Errors
-    /// [`LookupError`].
     pub fn account_of(self, who: &Who) -> Result<Account, LookupError> {
         let name = match who {
             Who::Account(account) => return Ok(*account),
@@ -176,9 +171,6 @@ impl Names<'_> {
     }
 
     /// Puts a name first in the user's profile, or removes it.
-    ///
-    /// # Errors
-    /// [`ClaimError`].
     pub fn claim(self, name: &Name, claim: bool) -> Result<(), ClaimError> {
         self.0.writable(|node| {
             let profile = node
@@ -202,9 +194,6 @@ impl Names<'_> {
     }
 
     /// Adds the verified name and the warnings to a profile.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn named_profile(self, profile: ProfileView) -> Result<NamedProfile, ReadError> {
         let snapshot = self.0.snapshot()?;
         let account = profile.account;
@@ -216,9 +205,6 @@ impl Names<'_> {
     }
 
     /// Adds the user's verified name to an invite.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn named_invite(self, invite: Invite) -> Result<NamedInvite, ReadError> {
         let name = self.0.snapshot()?.name_of(self.0.account())?;
         Ok(NamedInvite { invite, name })
@@ -254,7 +240,7 @@ impl Snapshot<'_> {
         Ok(cache::verified(&self.reader, account, profile, self.now)?)
     }
 
-    /// The same for the stored profile.
+    /// The verified name in an account's stored profile.
     pub fn name_of(&self, account: Account) -> Result<Option<Name>, ReadError> {
         self.verified_name(account, &self.profile(account)?)
     }

@@ -42,9 +42,6 @@ impl Payments<'_> {
     }
 
     /// The highest fee for canceling or speeding up a pending payment that was signed here.
-    ///
-    /// # Errors
-    /// [`PayError`].
     pub fn quote_replacement(self, id: &str, kind: Replacement) -> Result<Units, PayError> {
         block_on(replace::fee_limit(self.0.online()?, id, kind))
     }
@@ -64,9 +61,6 @@ impl Payments<'_> {
     }
 
     /// Notes that the user has seen a payment's outcome, so that the same one can be made again.
-    ///
-    /// # Errors
-    /// [`PayError`].
     pub fn acknowledge(self, shown: &Payment) -> Result<(), PayError> {
         ledger::acknowledge(self.0.home(), shown, self.0.now())
     }
@@ -113,17 +107,11 @@ impl Payments<'_> {
     }
 
     /// Removes a network.
-    ///
-    /// # Errors
-    /// [`ChainsError`].
     pub fn remove_chain(self, name: &str) -> Result<(), ChainsError> {
         chains::remove(self.0.home(), name)
     }
 
     /// Restores the built-in networks.
-    ///
-    /// # Errors
-    /// [`ChainsError`].
     pub fn reset_chains(self) -> Result<(), ChainsError> {
         chains::reset(self.0.home())
     }

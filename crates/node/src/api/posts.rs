@@ -33,10 +33,8 @@ pub enum Reaction {
 /// A reaction could not be undone.
 #[derive(Debug, thiserror::Error)]
 pub enum ReactionError {
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
 }
@@ -233,9 +231,6 @@ impl Node {
     }
 
     /// Deletes the user's like or repost of a post, if there is one.
-    ///
-    /// # Errors
-    /// [`ReactionError`].
     pub fn undo_reaction(
         &self,
         reaction: Reaction,
@@ -253,9 +248,6 @@ impl Node {
     }
 
     /// Adds or removes a bookmark.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn bookmark(&self, (account, id): (Account, ItemId), on: bool) -> Result<(), HomeError> {
         let since = on.then(|| self.now());
         let store = self.home().store();

@@ -34,19 +34,14 @@ const FEEDS: &str = "feeds/";
 /// A file exists but cannot be served.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// See [`StoreError`].
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// See [`TreeError`].
     #[error(transparent)]
     Tree(#[from] TreeError),
-    /// See [`DagError`].
     #[error(transparent)]
     Dag(#[from] DagError),
-    /// See [`SourceError`].
     #[error(transparent)]
     Source(#[from] SourceError),
 }

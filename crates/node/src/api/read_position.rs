@@ -89,9 +89,6 @@ impl Snapshot<'_> {
 impl Node {
     /// Saves the position when the user leaves the timeline: the first post of the page, and the
     /// one on screen.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn save_read_position(
         &self,
         first: (Account, ItemId),
@@ -116,9 +113,6 @@ impl Node {
     }
 
     /// Marks the posts of each account as read up to a date.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn mark_caught_up(&self, until: &HashMap<Account, Millis>) -> Result<(), ReadError> {
         let mut visit = self.snapshot()?.visit()?;
         Ok(self.home().store().write(|writer| {
@@ -134,9 +128,6 @@ impl Node {
 
     /// Marks notifications as read: those that arrived up to a time, or all. Call
     /// [`refresh_clients`](Self::refresh_clients) if other open pages should update their count.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn mark_notifications_read(&self, until: Option<Millis>) -> Result<(), ReadError> {
         notices::mark_read(self.home(), until)
     }

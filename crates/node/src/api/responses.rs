@@ -40,13 +40,10 @@ const MAX_LISTED: usize = 500;
 /// A vote was not published.
 #[derive(Debug, thiserror::Error)]
 pub enum VoteError {
-    /// See [`PollError`].
     #[error(transparent)]
     Poll(#[from] PollError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// See [`FriendError`].
     #[error(transparent)]
     Publish(#[from] FriendError),
 }

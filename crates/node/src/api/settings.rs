@@ -63,9 +63,6 @@ pub const NOTIFICATION_REASONS: [&str; 9] = [
 
 impl<T: Serialize> Setting<T> {
     /// Stores a value.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn set(&self, home: &Home, value: &T) -> Result<(), HomeError> {
         let store = home.store();
         Ok(store.write(|writer| writer.put_setting(self.0, value))?)
@@ -74,9 +71,6 @@ impl<T: Serialize> Setting<T> {
 
 impl<T: DeserializeOwned + Default> Setting<T> {
     /// The value, or its default.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn get(&self, home: &Home) -> Result<T, HomeError> {
         Ok(home.store().read()?.setting(self.0)?.unwrap_or_default())
     }
@@ -91,9 +85,6 @@ impl Snapshot<'_> {
 
 /// The web app's secret. If there is none yet, `fresh` is returned and, unless the data directory
 /// is read-only, stored.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn app_key(home: &Home, fresh: [u8; 32]) -> Result<[u8; 32], StoreError> {
     if let Some(key) = home.store().read()?.setting(APP_KEY)? {
         return Ok(key);
@@ -105,9 +96,6 @@ pub fn app_key(home: &Home, fresh: [u8; 32]) -> Result<[u8; 32], StoreError> {
 }
 
 /// Replaces the web app's secret, which signs out every browser.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn replace_app_key(home: &Home, key: [u8; 32]) -> Result<(), StoreError> {
     home.store()
         .write(|writer| writer.put_setting(APP_KEY, &key))

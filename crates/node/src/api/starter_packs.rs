@@ -33,13 +33,10 @@ pub enum PackError {
     /// The post does not exist, or is something else.
     #[error("that link does not lead to a starter pack; it may have been deleted")]
     NotAPack,
-    /// See [`PreviewError`].
     #[error(transparent)]
     Preview(#[from] PreviewError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
 }
@@ -96,9 +93,6 @@ impl Node {
     }
 
     /// A starter pack from a stored feed, or else from a preview of its author's.
-    ///
-    /// # Errors
-    /// [`PackError`].
     pub fn starter_pack(&self, (account, id): (Account, ItemId)) -> Result<StarterPack, PackError> {
         let stored = self.snapshot()?.public_only().item(account, id)?;
         let item = match stored {

@@ -71,13 +71,10 @@ pub enum LookError {
         "only OurSpace accounts can be previewed; follow a website or a handle to read its feed"
     )]
     WebFeed,
-    /// See [`LookupError`].
     #[error(transparent)]
     Name(#[from] LookupError),
-    /// See [`PreviewError`].
     #[error(transparent)]
     Preview(#[from] PreviewError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
 }
@@ -85,9 +82,6 @@ pub enum LookError {
 impl Node {
     /// [Suggestions](Snapshot::suggested_accounts), after waiting briefly for the names of
     /// accounts whose feed is not stored.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn suggested_accounts(&self, limit: usize) -> Result<Vec<SuggestedAccount>, ReadError> {
         let mut all = self.snapshot()?.suggested_accounts(limit)?;
         let accounts: Vec<Account> = all
@@ -105,9 +99,6 @@ impl Node {
     }
 
     /// The account of a target, without following it. The peers of an invite link are dialed.
-    ///
-    /// # Errors
-    /// [`LookError`].
     pub fn locate(&self, target: &FollowTarget) -> Result<Account, LookError> {
         let (account, peers) = match target {
             FollowTarget::Account(account) => (*account, &[][..]),
@@ -131,9 +122,6 @@ impl Node {
 
     /// Fetches an account's profile and newest posts, without following it. Mutes and block lists
     /// apply to the posts.
-    ///
-    /// # Errors
-    /// [`LookError`].
     pub fn preview(&self, account: Account) -> Result<PreviewView, LookError> {
         let preview = self.daemon().preview(account, Depth::Posts)?;
         let snapshot = self.snapshot()?.without_block_list_entries();

@@ -178,18 +178,12 @@ impl Token {
 
 impl Tokens<'_> {
     /// All tokens.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn all(self) -> Result<Vec<Token>, HomeError> {
         let tokens = self.0.home().store().read()?.setting(TOKENS)?;
         Ok(tokens.unwrap_or_default())
     }
 
     /// The token that has this secret, unless it is suspended.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn find(self, secret: &str) -> Result<Option<Token>, HomeError> {
         let hash = sha256(secret.as_bytes());
         Ok(self
@@ -199,9 +193,6 @@ impl Tokens<'_> {
     }
 
     /// Stores a token.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn add(
         self,
         name: &str,
@@ -239,17 +230,11 @@ impl Tokens<'_> {
     }
 
     /// Revokes the token that was created at this time.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn revoke(self, made: Millis) -> Result<(), HomeError> {
         self.change(|tokens| tokens.retain(|token| token.made != made))
     }
 
     /// Enables the suspended token that was created at this time.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn enable(self, made: Millis) -> Result<(), HomeError> {
         self.change(|tokens| {
             for token in tokens.iter_mut().filter(|token| token.made == made) {

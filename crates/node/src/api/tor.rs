@@ -14,9 +14,6 @@ use crate::{
 
 impl Node {
     /// The Tor status in a daemon's report, or the stored settings while Tor does not run.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn tor(&self, report: &Connectivity) -> Result<TorView, ReadError> {
         match report.tor.status.state {
             TorState::Off => Ok(TorView::stored(self.home())?),

@@ -78,9 +78,6 @@ pub struct WebsiteFiles(Mutex<Option<(Version, Arc<Website>)>>);
 
 impl WebsiteFiles {
     /// The file at the path of a URL. Until the user has set up a website, only a `preview` has files.
-    ///
-    /// # Errors
-    /// [`FindError`].
     pub fn find(&self, home: &Home, path: &str, preview: bool) -> Result<Option<Found>, FindError> {
         let own = home.account()?;
         let reader = home.store().read()?;

@@ -154,7 +154,7 @@ impl Node {
     }
 }
 
-/// The same for a job that also waits for the network.
+/// Runs a job that blocks and also waits for the network.
 async fn run_offloaded<T: Send + 'static, E: std::fmt::Display>(
     job: impl Future<Output = Result<T, E>> + Send + 'static,
 ) -> Option<T> {

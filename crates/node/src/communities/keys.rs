@@ -17,7 +17,7 @@ type Result<T> = std::result::Result<T, CommunityError>;
 
 /// The most heads that moderators leave as they are.
 const MAX_HEADS: usize = 4;
-/// The least age of a key, for each recipient, at which it is replaced unasked. That bounds the traffic of rotations.
+/// Minimum time between automatic rotations, per recipient. That bounds the traffic of rotations.
 const AGE_PER_RECIPIENT: Millis = 1_000;
 /// How long a moderator waits for a key before replacing it.
 const KEY_TIMEOUT: Millis = 3_600_000;
@@ -159,7 +159,7 @@ impl Editor<'_, '_> {
         })
     }
 
-    /// Gives each head that this device has to those of some recipients who lack it.
+    /// Encrypts each current key to the recipients that lack it.
     pub(super) fn grant(&mut self, recipients: &BTreeSet<PublicKey>) -> Result<()> {
         let keyring = &self.membership()?.keys.keyring;
         let graph = self.graph().ok_or(CommunityError::NoKey)?;

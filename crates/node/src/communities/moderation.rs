@@ -94,7 +94,7 @@ impl Editor<'_, '_> {
         change.chats.map_or(Ok(()), |all| self.set_chats(all))
     }
 
-    /// Those who have posted so far are no newcomers. The mode begins after the newest post, whatever the clocks say.
+    /// Sets the posting mode. Earlier authors count as approved: the mode begins after the newest post, whatever the clocks say.
     fn set_posting(&mut self, mode: Posting) -> Result<()> {
         if mode == Posting::Approved {
             self.require_history()?;

@@ -27,7 +27,6 @@ pub enum ForeignError {
     /// The request cannot be fulfilled.
     #[error("{0}")]
     Refused(String),
-    /// See [`Offline`].
     #[error(transparent)]
     Offline(#[from] Offline),
     /// The store or the user's feed failed.

@@ -168,9 +168,6 @@ pub trait Daemon: Send + Sync + 'static {
     }
 
     /// Looks up one email address or phone number. This method blocks.
-    ///
-    /// # Errors
-    /// [`ContactError`].
     fn search_contact(&self, _identifier: &Identifier) -> Result<Vec<Sighting>, ContactError> {
         Err(ContactError::NotRunning)
     }
@@ -181,9 +178,6 @@ pub trait Daemon: Send + Sync + 'static {
     }
 
     /// Fetches a preview of an account. This method blocks.
-    ///
-    /// # Errors
-    /// [`PreviewError`].
     fn preview(&self, _account: Account, _depth: Depth) -> Result<Arc<Preview>, PreviewError> {
         Err(PreviewError::NotRunning)
     }
@@ -235,7 +229,7 @@ pub trait Daemon: Send + Sync + 'static {
         Err(HostError::NotRunning)
     }
 
-    /// The same for a daemon without threads, which cannot block. Once the future has been polled, the
+    /// Sends a request to a mirror from a daemon without threads, which cannot block. Once the future has been polled, the
     /// request is sent even if it is dropped.
     fn host_request(&self, call: HostCall) -> BoxFuture<'_, Result<serde_json::Value, HostError>> {
         Box::pin(async { self.host_call(call) })

@@ -118,9 +118,6 @@ impl Node {
     }
 
     /// A consistent view of the store, with the user's mutes and block lists.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn snapshot(&self) -> Result<Snapshot<'_>, ReadError> {
         Snapshot::new(&self.home, self.now(), &self.block_lists)
     }

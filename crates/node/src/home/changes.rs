@@ -161,7 +161,7 @@ impl Changes {
         self.watch(&self.store, min_interval)
     }
 
-    /// The same for the store and the network.
+    /// Watches both the store and the network.
     #[must_use]
     pub fn watch_all(&self, min_interval: Duration) -> Watcher {
         self.watch(&self.all, min_interval)
@@ -248,7 +248,7 @@ impl Watcher {
         self.deadline = self.deadline.min(Instant::now() + delay.min(MAX_SLEEP));
     }
 
-    /// The same for a wall-clock time.
+    /// Sets a deadline as a wall-clock time.
     pub(crate) fn wake_at(&mut self, time: Option<Millis>, now: Millis) {
         if let Some(time) = time {
             self.wake_in(Duration::from_millis(time.saturating_sub(now)));

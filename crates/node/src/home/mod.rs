@@ -145,9 +145,6 @@ impl Home {
     }
 
     /// Whether it has come back from a copy, and has yet to catch up.
-    ///
-    /// # Errors
-    /// [`StoreError`].
     pub fn is_copy(&self) -> Result<bool, StoreError> {
         Ok(self.pause()? == Some(Reason::Copied))
     }
@@ -290,9 +287,6 @@ impl Home {
     }
 
     /// Whether it is an always-on mirror, which has no keys and publishes nothing.
-    ///
-    /// # Errors
-    /// [`StoreError`].
     pub fn is_mirror_only(&self) -> Result<bool, StoreError> {
         Ok(self.store.read()?.setting(MIRROR_ONLY)?.unwrap_or(false))
     }

@@ -68,9 +68,6 @@ pub struct Running {
 
 impl Running {
     /// Acquires the lock.
-    ///
-    /// # Errors
-    /// [`RunningError`].
     pub fn claim(home: &Home) -> Result<Self, RunningError> {
         let path = home.path().join("node.lock");
         let fail = |source| RunningError::File {

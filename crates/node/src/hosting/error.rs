@@ -24,25 +24,18 @@ pub enum HostError {
          sent. Start that device, revoke it if it is lost, or use the app, which can send this anyway"
     )]
     MissingChanges,
-    /// See [`StoreError`].
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// See [`InitError`].
     #[error(transparent)]
     Init(#[from] InitError),
-    /// See [`IdentityError`].
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// See [`InvalidCode`].
     #[error(transparent)]
     Code(#[from] InvalidCode),
-    /// See [`Refusal`].
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// A TURN server has no valid name.
@@ -110,7 +103,6 @@ pub enum HostError {
     /// A file could not be read or written.
     #[error(transparent)]
     Io(#[from] std::io::Error),
-    /// See [`BackupError`].
     #[error(transparent)]
     Backup(#[from] BackupError),
     /// The user does not want the recovery phrase to open private data.
@@ -139,7 +131,6 @@ pub enum HostError {
         "expected the JSON of a browser's push subscription, with an https endpoint and the keys p256dh and auth"
     )]
     Subscription,
-    /// See [`DevicesError`].
     #[error(transparent)]
     Devices(#[from] DevicesError),
     /// There is no valid code for linking a phone.

@@ -320,7 +320,7 @@ pub struct AlertsView {
     pub server: Option<String>,
     /// Why the last alert failed.
     pub problem: Option<String>,
-    /// The same for a mirror's last alert.
+    /// Why a mirror's last alert could not be sent.
     pub mirror_problem: Option<String>,
     /// The browsers that get alerts by Web Push.
     pub browsers: Vec<Browser>,

@@ -35,7 +35,6 @@ pub const RENEW_AHEAD: Millis = 30 * 24 * 60 * 60 * 1000;
 /// Why this machine cannot sign.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The device key cannot be read.

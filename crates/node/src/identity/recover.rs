@@ -102,9 +102,6 @@ pub fn statement(
 
 /// Verifies a statement as followers will, against a record of the lost account (its site's
 /// `record.cbor`).
-///
-/// # Errors
-/// [`RecoverError`].
 pub fn check(
     statement: &SignedSuccession,
     record: &[u8],

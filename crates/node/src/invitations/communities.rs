@@ -74,7 +74,7 @@ impl Invitations<'_> {
         begun.map_err(InvitationError::Community)
     }
 
-    /// The same, and waits for a holder's answer and the first page. If none is within reach, the running node goes on.
+    /// Joins a community, and waits for a holder's answer and the first page. If none is within reach, the running node goes on.
     pub(super) async fn join_community(
         self,
         invitation: &Invitation,

@@ -66,7 +66,7 @@ impl Invitations<'_> {
         Ok(self.fetch(text).await?.0)
     }
 
-    /// The same, but it fails if the mirror says that the link admits nobody new, unless the user has used it.
+    /// Describes an invitation. Fails if the mirror says that the link admits nobody new, unless the user has used it.
     pub async fn preview(self, text: &str) -> Result<String> {
         offload!(self.0, [text], |node| node.invitations().preview(&text));
         let (link, denial) = self.fetch(text).await?;

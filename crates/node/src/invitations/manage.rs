@@ -58,7 +58,7 @@ pub struct OpenLink {
     pub on_mirror: bool,
     /// The link itself, if this device made it. The API never returns it.
     pub url: Option<String>,
-    /// Those who wait for approval, oldest first.
+    /// The requests that wait for approval, oldest first.
     pub requests: Vec<LinkRequest>,
 }
 

@@ -98,7 +98,6 @@ pub enum InvitationError {
     /// A Join button needs a short link.
     #[error("a Join button needs a mirror of yours that is within reach and has a web server")]
     NoShortLink,
-    /// See [`CommunityError`].
     #[error(transparent)]
     Community(CommunityError),
     /// No link has that ID.
@@ -115,7 +114,6 @@ pub enum InvitationError {
     /// The node's own link is invalid.
     #[error(transparent)]
     Link(LinkError),
-    /// See [`ChatError`].
     #[error(transparent)]
     Chat(ChatError),
     /// A mirror has failed or refused.

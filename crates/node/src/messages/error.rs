@@ -42,7 +42,6 @@ pub enum MessageError {
     /// No such contact or message.
     #[error("no such contact or message; see `ourspace message contacts`")]
     NotFound,
-    /// See [`ToxError`].
     #[error(transparent)]
     Tox(#[from] ToxError),
     /// The text names no account.
@@ -147,7 +146,6 @@ pub enum ChatError {
     /// Too many links.
     #[error("a group can have at most 50 open links; revoke one first")]
     TooManyLinks,
-    /// See [`MessageError`].
     #[error(transparent)]
     Message(MessageError),
 }

@@ -24,7 +24,6 @@ pub enum PayError {
     /// The recipient has moved to a successor, so a thief may have its key.
     #[error("{0}")]
     Moved(String),
-    /// See [`AmountError`].
     #[error(transparent)]
     Amount(#[from] AmountError),
     /// The account has less of the asset than the amount.
@@ -75,7 +74,6 @@ pub enum PayError {
         "that transaction is not confirmed on this blockchain yet; check the hash, or try again shortly"
     )]
     NotMined,
-    /// See [`TxHashError`].
     #[error(transparent)]
     Hash(#[from] TxHashError),
     /// A malformed signature.
@@ -84,10 +82,8 @@ pub enum PayError {
     /// The post of a tip.
     #[error(transparent)]
     Post(#[from] WhichError),
-    /// See [`LookupError`].
     #[error(transparent)]
     Name(#[from] LookupError),
-    /// See [`ChainsError`].
     #[error(transparent)]
     Chain(#[from] ChainsError),
     /// The data directory failed.

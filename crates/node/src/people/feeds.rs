@@ -34,10 +34,8 @@ pub enum FeedError {
     /// The reason for a refusal.
     #[error("{0}")]
     Refused(&'static str),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
 }

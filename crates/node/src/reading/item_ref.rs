@@ -27,7 +27,6 @@ const MAX_CANDIDATES: usize = 4;
 /// A reference does not resolve to exactly one item.
 #[derive(Debug, thiserror::Error)]
 pub enum WhichError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The feed cannot be read.

@@ -19,7 +19,6 @@ use crate::{
 /// A read failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The feed cannot be read.
@@ -35,9 +34,6 @@ impl From<StoreError> for ReadError {
 
 /// Returns up to `limit` posts by the user and their follows before `from`, newest first, and a
 /// cursor if there are more.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn home_timeline(
     home: &Home,
     from: Option<Cursor>,
@@ -52,9 +48,6 @@ pub fn home_timeline(
 }
 
 /// Returns an account's display name from its feed, or else from its notices. May be empty.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn name(reader: &Reader<'_>, account: Account) -> Result<String, ReadError> {
     let name = reader.feed(account)?.profile()?.display_name.value;
     match name.is_empty() {
@@ -64,9 +57,6 @@ pub fn name(reader: &Reader<'_>, account: Account) -> Result<String, ReadError> 
 }
 
 /// Returns an account's profile, which is empty if its feed is not stored.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn profile_of(home: &Home, account: Account) -> Result<ProfileView, ReadError> {
     let reader = home.store().read()?;
     let root = reader.root(account)?.map(|link| link.cid);
@@ -76,9 +66,6 @@ pub fn profile_of(home: &Home, account: Account) -> Result<ProfileView, ReadErro
 }
 
 /// Returns the user's profile.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn profile(home: &Home) -> Result<ProfileView, ReadError> {
     let heads = home.store().read()?.heads(home.account()?)?;
     let newest = heads.newest().map(|head| head.record().locations.clone());

@@ -71,10 +71,8 @@ pub enum GuardianError {
     /// See [`MnemonicError`].
     #[error("invalid successor phrase: {0}")]
     Phrase(#[from] MnemonicError),
-    /// See [`FriendError`].
     #[error(transparent)]
     Friend(#[from] FriendError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
 }

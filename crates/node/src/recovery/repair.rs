@@ -81,13 +81,10 @@ pub enum RepairError {
         "the database no longer says whether this account is Tor-only; add --tor-only or --not-tor-only"
     )]
     TorUnknown,
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// See [`KeystoreError`].
     #[error(transparent)]
     Keystore(#[from] KeystoreError),
-    /// See [`BackupError`].
     #[error(transparent)]
     Backup(#[from] BackupError),
     /// The store failed.
@@ -139,9 +136,6 @@ pub(crate) fn files(home: &Home, report: &mut Repaired) -> Result<(), RepairErro
 
 /// Replaces a damaged database with what can be read of it. No node may be running. The password
 /// authorizes a new device key, as after a restore. `tor_only` is for when that setting is lost.
-///
-/// # Errors
-/// [`RepairError`].
 pub fn rebuild(
     path: &Path,
     password: Option<&str>,

@@ -30,7 +30,6 @@ pub enum FollowError {
     /// The user's feed could not be updated.
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The store failed.

@@ -55,9 +55,6 @@ pub(crate) fn deadline(home: &Home, now: Millis) -> Option<Millis> {
 
 /// Checks whether the newest version is now replicated; `mirrors` counts a feed's connected
 /// mirrors. Returns whether open pages may need a refresh.
-///
-/// # Errors
-/// [`HomeError`].
 pub(crate) fn look(
     home: &Home,
     mirrors: &dyn Fn(Account) -> u32,

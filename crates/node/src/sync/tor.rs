@@ -28,7 +28,6 @@ pub enum TorError {
     /// The home is Tor-only.
     #[error("this data directory is Tor-only, so Tor cannot be turned off")]
     Only,
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The store failed.
@@ -58,9 +57,6 @@ pub struct TorView {
 
 impl TorView {
     /// The stored settings, without the state of a running node.
-    ///
-    /// # Errors
-    /// [`StoreError`].
     pub fn stored(home: &Home) -> Result<Self, StoreError> {
         let reader = home.store().read()?;
         let only = reader.setting(TOR_ONLY)?.unwrap_or(false);
@@ -75,9 +71,6 @@ impl TorView {
 }
 
 /// Makes a data directory permanently Tor-only, if `wanted`. Call it before creating the account.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn restrict(home: &Home, wanted: bool) -> Result<(), StoreError> {
     match wanted {
         true => home.store().write(put_only),
@@ -98,9 +91,6 @@ pub(crate) fn set_enabled(home: &Home, on: bool) -> Result<(), TorError> {
 
 /// The seed of the onion service's key. Generated on first use in data directories that predate Tor
 /// support.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn onion_secret(home: &Home) -> Result<[u8; 32], StoreError> {
     let stored = home.store().read()?.setting(SECRET)?;
     stored.map_or_else(|| home.store().write(ensure_secret), Ok)
@@ -131,9 +121,6 @@ pub fn set_location(home: &Home, now: Millis, onion: Option<Onion>) -> Result<bo
 
 /// The onion services that may have an account's feed: those that the user named, then those in
 /// its newest record.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn onions_of(home: &Home, account: Account) -> Result<Vec<Onion>, StoreError> {
     let reader = home.store().read()?;
     let mut all = reader.locations_of(account)?.urls;
@@ -146,18 +133,12 @@ pub fn onions_of(home: &Home, account: Account) -> Result<Vec<Onion>, StoreError
 }
 
 /// The addresses that [`save_peers`] has stored.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn saved_peers(home: &Home) -> Result<Vec<String>, StoreError> {
     Ok(home.store().read()?.setting(PEERS)?.unwrap_or_default())
 }
 
 /// Saves a Tor-only node's peers in the store, so that backups include them. It cannot search
 /// public DHTs, and would otherwise have no peers after a restore.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn save_peers(home: &Home, mut peers: Vec<String>) -> Result<(), StoreError> {
     peers.sort();
     if peers.is_empty() || saved_peers(home)? == peers {
@@ -168,9 +149,6 @@ pub fn save_peers(home: &Home, mut peers: Vec<String>) -> Result<(), StoreError>
 }
 
 /// Schedules an immediate retry of failed web feeds that depend on Tor.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn retry_web_feeds(home: &Home, now: Millis) -> Result<(), StoreError> {
     let only = home.is_tor_only()?;
     let mut feeds = home.store().read()?.web_feeds()?;

@@ -30,9 +30,6 @@ fn known(version: u32) -> Result<(), UnknownRenderer> {
 }
 
 /// Renders an item's text once, for reuse on all its pages.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn entry(version: u32, item: &Item) -> Result<Entry<'_>, UnknownRenderer> {
     known(version)?;
     Ok(Entry {
@@ -43,9 +40,6 @@ pub fn entry(version: u32, item: &Item) -> Result<Entry<'_>, UnknownRenderer> {
 
 /// Renders an item as an HTML fragment for JSON Feed's `content_html` and RSS's `content:encoded`.
 /// `prefix` is the path from the containing file to the tree root.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn content_html(
     version: u32,
     account: &Account,
@@ -57,9 +51,6 @@ pub fn content_html(
 }
 
 /// The live feed: `feed.json`, `feed.xml`, `index.html`.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn head_files(version: u32, head: &Head<'_>) -> Result<Files, UnknownRenderer> {
     known(version)?;
     Ok(vec![
@@ -70,9 +61,6 @@ pub fn head_files(version: u32, head: &Head<'_>) -> Result<Files, UnknownRendere
 }
 
 /// A closed page: `archive/KEY.json`, `archive/KEY.xml`, `archive/KEY.html`.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn archive_files(version: u32, archive: &Archive<'_>) -> Result<Files, UnknownRenderer> {
     known(version)?;
     let key = archive.key;
@@ -85,9 +73,6 @@ pub fn archive_files(version: u32, archive: &Archive<'_>) -> Result<Files, Unkno
 
 /// Renders an item's permalink page, `posts/ID/index.html`, plus `posts/ID/history.json` if it has
 /// `older` versions (newest first).
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn item_files(
     version: u32,
     account: &Account,
@@ -111,9 +96,6 @@ pub fn item_files(
 
 /// Like [`item_files`], but uses the item's own renderer version even if `made` was rendered for a
 /// different `page` version.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn own_item_files(
     page: u32,
     account: &Account,
@@ -128,9 +110,6 @@ pub fn own_item_files(
 }
 
 /// `profile.json`.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn profile_files(
     version: u32,
     account: &Account,
@@ -144,9 +123,6 @@ pub fn profile_files(
 }
 
 /// `follows.json` and `follows.opml`.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn follows_files(
     version: u32,
     account: &Account,
@@ -160,9 +136,6 @@ pub fn follows_files(
 }
 
 /// `tombstones/KEY.json`, the tombstones in the order given.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn tombstone_file(
     version: u32,
     account: &Account,
@@ -177,9 +150,6 @@ pub fn tombstone_file(
 }
 
 /// `reactions/KEY.json`, the likes and votes in the order given.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn reaction_file(
     version: u32,
     account: &Account,
@@ -195,9 +165,6 @@ pub fn reaction_file(
 
 /// The style, script and transformation that all pages share: `feed.css`, `feed.js`,
 /// `feed.xsl`.
-///
-/// # Errors
-/// [`UnknownRenderer`].
 pub fn asset_files(version: u32) -> Result<Files, UnknownRenderer> {
     known(version)?;
     let file = |(path, bytes): &(&str, &[u8])| ((*path).to_owned(), bytes.to_vec());

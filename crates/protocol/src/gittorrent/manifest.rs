@@ -150,9 +150,6 @@ pub struct VerifiedManifest {
 
 impl VerifiedManifest {
     /// Checks the manifest that a peer offers for an account.
-    ///
-    /// # Errors
-    /// [`Invalid`].
     pub fn verify(bytes: &[u8], account: Account, context: Context) -> Result<Self, Invalid> {
         let split = bytes.split_last_chunk();
         let split = split.filter(|_| bytes.len() <= MANIFEST_BYTES);

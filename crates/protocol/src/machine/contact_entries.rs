@@ -39,7 +39,6 @@ impl Stored {
 /// The reason for not storing an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Rejection {
-    /// See [`EntryError`].
     #[error(transparent)]
     Invalid(#[from] EntryError),
     /// Its owner has issued a later one.

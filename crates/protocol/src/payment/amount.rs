@@ -37,9 +37,6 @@ pub enum AmountError {
 impl Units {
     /// Parses a positive amount of an asset with so many decimals. The decimal separator is a
     /// point or a comma; Arabic and Persian digits are accepted.
-    ///
-    /// # Errors
-    /// [`AmountError`].
     pub fn parse(text: &str, decimals: u8) -> Result<Self, AmountError> {
         let (whole, fraction) = split(text)?;
         let padding = usize::from(decimals).checked_sub(fraction.len());
@@ -49,17 +46,11 @@ impl Units {
     }
 
     /// Checks everything that [`parse`](Self::parse) can tell without knowing the asset.
-    ///
-    /// # Errors
-    /// [`AmountError`].
     pub fn check(text: &str) -> Result<(), AmountError> {
         split(text).map(drop)
     }
 
     /// Like [`check`](Self::check), for a language that writes a thousand as `1.000`.
-    ///
-    /// # Errors
-    /// [`AmountError`].
     pub fn check_with_decimal_comma(text: &str) -> Result<(), AmountError> {
         Self::check(&text.replace('.', ","))
     }

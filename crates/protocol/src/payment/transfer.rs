@@ -30,9 +30,6 @@ pub struct TxHashError;
 
 impl TxHash {
     /// Parses a hash, or a block explorer's link that ends in one.
-    ///
-    /// # Errors
-    /// [`TxHashError`].
     pub fn pasted(text: &str) -> Result<Self, TxHashError> {
         let path = text.split(['?', '#']).next().unwrap_or(text);
         path.rsplit('/').next().unwrap_or(path).parse()

@@ -28,7 +28,7 @@ pub(super) fn scan(text: &str) -> Marks<'_> {
     marks
 }
 
-/// The same for a text whose last block defines link references, if links use all of them.
+/// Finds the blocks of a text whose last block defines link references, if links use all of them.
 pub(super) fn scan_with_references(text: &str) -> Option<Marks<'_>> {
     let (body, definitions) = text.rsplit_once("\n\n")?;
     let label = |line: &str| {

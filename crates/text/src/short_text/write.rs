@@ -21,7 +21,7 @@ pub(super) enum Escapes {
 enum Place {
     /// Only blanks and marks, so a block could start here.
     Start,
-    /// The same and digits, so a list item could.
+    /// Only blanks, marks and digits, so a list item could start here.
     Number,
     Text,
 }

@@ -72,9 +72,6 @@ impl BackupKey {
 
     /// Writes it to a private file. A checksum follows it, because a damaged key would seal backups
     /// that nothing opens.
-    ///
-    /// # Errors
-    /// [`FileError`].
     pub fn save(&self, path: &Path) -> Result<(), FileError> {
         let content = Zeroizing::new([&self.0[..], &sha256(&self.0)[..4]].concat());
         files::replace(path, &files::encode(path, &content)?)

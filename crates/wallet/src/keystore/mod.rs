@@ -46,7 +46,6 @@ pub enum KeystoreError {
         /// The unsupported feature.
         what: &'static str,
     },
-    /// See [`KdfError`].
     #[error(transparent)]
     Parameters(#[from] KdfError),
     /// The password is correct, but the key does not match the file's address.
@@ -60,10 +59,8 @@ pub enum KeystoreError {
     /// The decrypted bytes are not a valid key.
     #[error("the keystore is damaged: {0}")]
     Key(#[from] KeyError),
-    /// See [`RandomError`].
     #[error(transparent)]
     Random(#[from] RandomError),
-    /// See [`FileError`].
     #[error(transparent)]
     File(#[from] FileError),
     /// An error other than a wrong password, with the file's path.
@@ -183,9 +180,6 @@ pub fn replace(path: &Path, key: &SecretKey, password: &str) -> Result<(), Keyst
 }
 
 /// Reads and decrypts a keystore file.
-///
-/// # Errors
-/// [`KeystoreError`].
 pub fn open(path: &Path, password: &str) -> Result<SecretKey, KeystoreError> {
     decrypt(&files::read(path, KEYSTORE_BYTES)?.0, password).map_err(|error| error.of(path))
 }

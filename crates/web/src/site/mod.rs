@@ -86,9 +86,6 @@ impl Site {
     }
 
     /// Finds an image, audio or video file in any account's feed, for display in the app.
-    ///
-    /// # Errors
-    /// [`FindError`].
     pub(crate) fn media(&self, account: Account, path: &str) -> Result<Found, FindError> {
         self.0.media(account, path)
     }

@@ -43,16 +43,12 @@ pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};
 /// A device operation failed. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum DevicesError {
-    /// See [`IdentityError`].
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// See [`InitError`].
     #[error(transparent)]
     Init(#[from] InitError),
-    /// See [`JoinError`].
     #[error(transparent)]
     Join(#[from] JoinError),
-    /// See [`ElsewhereError`].
     #[error(transparent)]
     Elsewhere(#[from] ElsewhereError),
     /// The signed data is invalid.

@@ -55,9 +55,6 @@ pub struct Revocation {
 
 /// Drafts the revocation of `device` and stores it until it is signed. Repeated calls return the
 /// same draft unless something was published in between.
-///
-/// # Errors
-/// [`DevicesError`].
 pub fn draft_revocation(
     home: &Home,
     (device, keep): (Account, Keep),

@@ -47,7 +47,6 @@ pub enum EncryptionError {
     /// A wrong or weak password.
     #[error(transparent)]
     Access(#[from] AccessError),
-    /// See [`IdentityError`].
     #[error(transparent)]
     Identity(#[from] IdentityError),
     /// The store failed.

@@ -36,13 +36,10 @@ pub enum ArticleError {
     /// Anything else that the user can correct.
     #[error("{0}")]
     Invalid(String),
-    /// See [`AttachError`].
     #[error(transparent)]
     Attach(#[from] AttachError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
 }

@@ -36,7 +36,7 @@ pub(super) const PER_PAGE: usize = 12;
 /// Older short posts are only in the signed feed, and so are articles beyond this much text.
 const MAX_NOTES: usize = 600;
 const MAX_TEXT_BYTES: usize = 128 << 20;
-/// The same on a mirror, which has many websites in memory.
+/// The size limit on a mirror, which has many websites in memory.
 const MAX_HOSTED_BYTES: usize = 16 << 20;
 /// Names of the website, of the tree that a node serves beside it, and of Windows devices.
 const RESERVED: &str = "feed page notes archives search tags tip follow posts media archive reactions tombstones assets feeds ipfs con prn aux nul";

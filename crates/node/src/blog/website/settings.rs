@@ -37,16 +37,12 @@ pub enum WebsiteError {
     /// Invalid input, which the user can correct.
     #[error("{0}")]
     Invalid(String),
-    /// See [`ExportError`].
     #[error(transparent)]
     Export(#[from] ExportError),
-    /// See [`FileError`].
     #[error(transparent)]
     File(#[from] FileError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(ReadError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(Box<PublishError>),
 }

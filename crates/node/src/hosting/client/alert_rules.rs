@@ -31,7 +31,7 @@ const MAX_BLOCKS: usize = 2_000;
 /// The part of the rules that is quick to read, and enough to tell whether they have changed.
 pub(crate) struct Outline {
     rules: Rules,
-    /// Those that are not muted.
+    /// The conversations that are not muted.
     conversations: Vec<Peer>,
 }
 

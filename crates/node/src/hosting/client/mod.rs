@@ -105,9 +105,6 @@ pub(crate) fn for_links(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
 
 /// The addresses of the user's mirrors for an invite link, the best of each first. A Tor-only account
 /// gives none, because a mirror's IP address could identify its user.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
     if home.is_tor_only()? {
         return Ok(Vec::new());

@@ -46,7 +46,7 @@ impl Attachments {
         self.0.join(HEXLOWER.encode(&Blob::from(id).0))
     }
 
-    /// Their number and size, with unfinished ones counted in full.
+    /// The number and total size of the files, with unfinished ones counted in full.
     pub(super) fn totals(&self) -> (usize, u64) {
         serde_json::from_slice(&fs::read(self.0.join(TOTALS)).unwrap_or_default())
             .unwrap_or_default()

@@ -102,9 +102,6 @@ pub(crate) fn directory(reader: &Reader<'_>) -> Result<Vec<ListedUser>, ReadErro
 }
 
 /// What a mirror's front page says, and the users who have asked to be listed.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn public_page(home: &Home) -> Result<(FrontPage, Vec<ListedUser>), ReadError> {
     let reader = home.store().read()?;
     Ok((FrontPage::load(reader.private()?)?, directory(&reader)?))

@@ -40,7 +40,7 @@ pub(super) struct HostedLink {
     is_closed: bool,
     capacity: Option<u32>,
     admitted: Vec<Account>,
-    /// Those of them who have become users through it. One who was removed cannot do so again.
+    /// The applicants who have become users through this link. One who was removed cannot do so again.
     guests: Vec<Account>,
     applicants: Vec<Applicant>,
     declined: Vec<Account>,
@@ -292,9 +292,6 @@ pub(super) fn version(private: Private<'_>, id: &LinkId) -> Result<Version, Stor
 }
 
 /// The JSON that a mirror's web servers give for the short link with an ID, in hexadecimal.
-///
-/// # Errors
-/// [`StoreError`].
 pub fn link_preview(home: &Home, id: &str, now: Millis) -> Result<Vec<u8>, StoreError> {
     let reader = home.store().read()?;
     let link = parse_id(id).map_or(Ok(None), |id| HostedLink::load(reader.private()?, &id))?;

@@ -88,7 +88,6 @@ pub enum LookupError {
     /// Its only source is malformed.
     #[error("{0} is not set up correctly: {1}")]
     Invalid(Name, String),
-    /// See [`Offline`].
     #[error(transparent)]
     Offline(#[from] Offline),
     /// The data directory failed.

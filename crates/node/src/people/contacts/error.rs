@@ -71,10 +71,8 @@ pub enum FileError {
 /// Contact discovery failed. Nothing was changed, unless the error says so.
 #[derive(Debug, thiserror::Error)]
 pub enum ContactError {
-    /// See [`IdentifierError`].
     #[error(transparent)]
     Identifier(#[from] IdentifierError),
-    /// See [`FileError`].
     #[error(transparent)]
     File(#[from] FileError),
     /// The user has [`MAX_OWN_IDENTIFIERS`](super::MAX_OWN_IDENTIFIERS).
@@ -108,10 +106,8 @@ pub enum ContactError {
     /// This device cannot sign entries.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
     /// The store failed.

@@ -55,9 +55,6 @@ impl fmt::Display for Identifier {
 
 impl Identifier {
     /// Parses an identifier as people write it.
-    ///
-    /// # Errors
-    /// [`IdentifierError`].
     pub fn parse(text: &str, region: Option<Region>) -> Result<Self, IdentifierError> {
         if text.len() > MAX_TEXT_BYTES {
             return Err(IdentifierError::Unrecognized);

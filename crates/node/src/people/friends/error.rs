@@ -21,10 +21,8 @@ pub(super) const MAX_FRIENDS: usize = 5_000;
 /// A change to friends or audiences, or a post, was refused. Nothing was published.
 #[derive(Debug, thiserror::Error)]
 pub enum FriendError {
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// See [`AttachError`].
     #[error(transparent)]
     Attach(#[from] AttachError),
     /// Encryption failed.

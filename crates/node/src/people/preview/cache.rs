@@ -189,9 +189,6 @@ impl Previews {
     }
 
     /// Requests a preview and waits for its text.
-    ///
-    /// # Errors
-    /// [`PreviewError`].
     pub async fn get(
         self: &Arc<Self>,
         account: Account,

@@ -193,9 +193,6 @@ pub(crate) fn import_or_list(
 
 /// Converts a source to items without a data directory. Undated posts are dated `now`, and files
 /// are ignored.
-///
-/// # Errors
-/// [`ImportError`].
 pub fn preview(
     (account, now): (Account, Millis),
     source: Source<'_>,

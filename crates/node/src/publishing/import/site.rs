@@ -105,9 +105,6 @@ impl From<Fault<Self>> for ImportError {
 }
 
 /// Reads an export into `collector`.
-///
-/// # Errors
-/// [`ImportError`].
 pub(super) fn read(vault: Vault, collector: &mut Collector<'_>) -> Result<(), ImportError> {
     let (signed, at) = check(&vault, collector)?;
     let own = collector.config().account;

@@ -135,9 +135,6 @@ pub(crate) fn note(
 }
 
 /// Whether any notice written locally since `since` has yet to reach another node.
-///
-/// # Errors
-/// [`HomeError`].
 pub fn unheard(home: &Home, since: Millis) -> Result<bool, HomeError> {
     Ok(home.store().read()?.owes(MIRRORS, since)?)
 }

@@ -16,7 +16,6 @@ use crate::home::HomeError;
 /// An export failed or was interrupted. Any previous export remains valid.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The store failed.
@@ -152,9 +151,6 @@ pub struct BaseUrl(String);
 impl BaseUrl {
     /// Parses an `http://` or `https://` URL without user info, query or fragment. Adds a trailing
     /// slash if needed.
-    ///
-    /// # Errors
-    /// [`BaseUrlError`].
     pub fn new(text: &str) -> Result<Self, BaseUrlError> {
         if let Some(why) = unfit(text) {
             return Err(BaseUrlError(why));

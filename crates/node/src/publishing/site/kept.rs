@@ -60,9 +60,6 @@ impl KeptExport {
     }
 
     /// The options that it is exported with.
-    ///
-    /// # Errors
-    /// [`BaseUrlError`].
     pub fn options(&self) -> Result<ExportOptions, BaseUrlError> {
         Ok(ExportOptions {
             base: self.base_url.as_deref().map(BaseUrl::new).transpose()?,

@@ -25,7 +25,6 @@ use crate::{
 /// An error that prevents checking a data directory.
 #[derive(Debug, thiserror::Error)]
 pub enum HomeCheckError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The store cannot be read.

@@ -156,9 +156,6 @@ impl<'f, F: Files> Sources<'f, F> {
 
     /// Reads a page of posts. If no account is expected, a page from an unknown renderer is parsed
     /// on a best-effort basis ([`Page::exact`]).
-    ///
-    /// # Errors
-    /// [`Fault`].
     pub fn page(&self, path: &str) -> Read<Page, F::Error> {
         let read = match self.account {
             Some(_) => parse_page,
@@ -177,9 +174,6 @@ impl<'f, F: Files> Sources<'f, F> {
     }
 
     /// Reads an item's older versions from its history file, ignoring other IDs.
-    ///
-    /// # Errors
-    /// [`Fault`].
     pub fn history(&self, id: ItemId) -> Read<Vec<Item>, F::Error> {
         let found = self.parse(&history_path(id), |bytes| {
             let (account, mut older) = parse_history(bytes)?;
@@ -190,9 +184,6 @@ impl<'f, F: Files> Sources<'f, F> {
     }
 
     /// Likes and votes.
-    ///
-    /// # Errors
-    /// [`Fault`].
     pub fn reactions(&self, path: &str) -> Read<Vec<Item>, F::Error> {
         let found = self.parse(path, |bytes| {
             let (account, reactions) = parse_reactions(bytes)?;
@@ -202,9 +193,6 @@ impl<'f, F: Files> Sources<'f, F> {
     }
 
     /// Reads a file of tombstones.
-    ///
-    /// # Errors
-    /// [`Fault`].
     pub fn tombstones(&self, path: &str) -> Read<Vec<Tombstone>, F::Error> {
         let found = self.parse(path, |bytes| {
             let (account, tombstones) = parse_tombstones(bytes)?;
@@ -218,9 +206,6 @@ impl<'f, F: Files> Sources<'f, F> {
     }
 
     /// The profile.
-    ///
-    /// # Errors
-    /// [`Fault`].
     pub fn profile(&self) -> Read<Profile, F::Error> {
         let found = self.parse(PROFILE, |bytes| {
             let (account, profile) = parse_profile(bytes)?;
@@ -234,9 +219,6 @@ impl<'f, F: Files> Sources<'f, F> {
     }
 
     /// The public follows.
-    ///
-    /// # Errors
-    /// [`Fault`].
     pub fn follows(&self) -> Read<Follows, F::Error> {
         let found = self.parse(FOLLOWS, |bytes| {
             let (account, follows) = parse_follows(bytes)?;

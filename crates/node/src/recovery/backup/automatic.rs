@@ -91,10 +91,8 @@ pub enum ScheduleError {
     /// The database failed its check.
     #[error("the database is damaged; run `ourspace repair`")]
     Damaged,
-    /// See [`BackupError`].
     #[error(transparent)]
     Backup(#[from] BackupError),
-    /// See [`IdentityError`].
     #[error(transparent)]
     Identity(#[from] IdentityError),
     /// The store failed.

@@ -87,10 +87,8 @@ const KEY_BYTES: u64 = 64 * 1024;
 /// A backup or restore failed. Nothing was left behind.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// See [`SealError`].
     #[error(transparent)]
     Seal(#[from] SealError),
     /// A file could not be read or written.

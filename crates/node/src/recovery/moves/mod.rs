@@ -49,19 +49,14 @@ pub enum MoveError {
         "the posts of {0} have not arrived yet; leave your node running until one of its followers is online"
     )]
     NoFeed(Account),
-    /// See [`FollowError`].
     #[error(transparent)]
     Follow(#[from] FollowError),
-    /// See [`FriendError`].
     #[error(transparent)]
     Friend(#[from] FriendError),
-    /// See [`MessageError`].
     #[error(transparent)]
     Message(#[from] MessageError),
-    /// See [`PublishError`].
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(#[from] ReadError),
 }

@@ -58,7 +58,6 @@ pub enum GitTorrentError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// This device cannot sign.

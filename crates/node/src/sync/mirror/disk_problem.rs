@@ -21,9 +21,6 @@ pub enum DiskProblem {
 
 impl DiskProblem {
     /// The problem, if there is one. This reads the state of every mirror.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn of(home: &Home) -> Result<Option<Self>, ReadError> {
         let Some(space) = Space::of(home.path()) else {
             return Ok(None);
@@ -57,9 +54,6 @@ impl DiskProblem {
     }
 
     /// The same for a running node, at almost no cost unless a download has not fitted.
-    ///
-    /// # Errors
-    /// [`ReadError`].
     pub fn noticed(home: &Home) -> Result<Option<Self>, ReadError> {
         match home.reservations().was_disk_short()
             || Space::of(home.path()).is_some_and(Space::is_full)

@@ -19,7 +19,6 @@ pub enum MirrorError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The merged feed could not be published.

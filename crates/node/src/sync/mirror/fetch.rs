@@ -298,9 +298,6 @@ impl<'h> Fetcher<'h> {
 
     /// Fetches the next batch, or returns `None` when done. Each batch must be [committed](commit)
     /// before the next call.
-    ///
-    /// # Errors
-    /// [`MirrorError`].
     pub async fn next(&mut self, session: &mut dyn Session) -> Result<Option<Batch>, MirrorError> {
         if self.done {
             return Ok(None);

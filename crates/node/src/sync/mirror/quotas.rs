@@ -18,9 +18,6 @@ const TOTAL: &str = "node.quota_total";
 
 impl Quotas {
     /// Loads the user's quotas, falling back to the defaults.
-    ///
-    /// # Errors
-    /// [`StoreError`].
     pub fn of(home: &Home) -> Result<Self, StoreError> {
         let usual = Self::default();
         let total = home.store().read()?.setting(TOTAL)?;

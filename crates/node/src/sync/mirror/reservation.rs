@@ -37,9 +37,6 @@ impl<'h> Reservation<'h> {
 
     /// Reserves space for a file within `total` bytes or the user's quota, whichever is lower.
     /// Returns whether it fits.
-    ///
-    /// # Errors
-    /// [`StoreError`].
     pub(crate) fn add(&mut self, size: u64, total: u64) -> Result<bool, StoreError> {
         let total = total.min(Quotas::of(self.home)?.total);
         let mut promised = self.home.reservations().promised();

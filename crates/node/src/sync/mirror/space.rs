@@ -152,9 +152,6 @@ pub(crate) struct Space {
 
 impl Space {
     /// Scans all feeds.
-    ///
-    /// # Errors
-    /// [`MirrorError`].
     pub(crate) fn of(
         home: &Home,
         account: Account,
@@ -219,9 +216,6 @@ pub(super) fn for_all(total: u64) -> u64 {
 
 /// Enforces the account's quota and the total quota after newer files arrive. Returns the bytes
 /// that the account still uses.
-///
-/// # Errors
-/// [`MirrorError`].
 pub(crate) fn evict_to_quota(
     home: &Home,
     account: Account,
@@ -239,9 +233,6 @@ pub(crate) fn evict_to_quota(
 
 /// Checks whether a full store has freed enough space, since it held `before` bytes, to retry
 /// skipped files. Returns the current usage and the result.
-///
-/// # Errors
-/// [`MirrorError`].
 pub fn has_room_again(home: &Home, before: u64) -> Result<(u64, bool), MirrorError> {
     let kept = home.store().read()?.kept()?.bytes;
     let total = Quotas::of(home)?.total;
@@ -254,9 +245,6 @@ pub fn has_room_again(home: &Home, before: u64) -> Result<(u64, bool), MirrorErr
 
 /// Evicts an account's media down to `budget`, oldest first, except profile images and files shared
 /// with another follow's posts. Returns the bytes still used.
-///
-/// # Errors
-/// [`MirrorError`].
 pub(super) fn cut(home: &Home, account: Account, budget: u64) -> Result<u64, MirrorError> {
     let (used, portraits, media) = {
         let reader = home.store().read()?;
@@ -292,9 +280,6 @@ pub(super) fn cut(home: &Home, account: Account, budget: u64) -> Result<u64, Mir
 
 /// Sets the total quota in bytes, which includes the user's files, and immediately drops any excess
 /// as [`evict`] does.
-///
-/// # Errors
-/// [`MirrorError`].
 pub fn limit(home: &Home, total: u64) -> Result<(), MirrorError> {
     choose(home, total)?;
     // Mirror counts are not available here, so treat all accounts equally.

@@ -87,9 +87,6 @@ impl MirrorView {
 }
 
 /// Returns the mirror status of each followed account.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
     let follows = home.store().read()?.follows()?;
     mirrors_of(home, &follows)

@@ -40,9 +40,6 @@ pub(super) struct RestoreSync {
 
 impl RestoreSync {
     /// Starts a search if one is needed.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub(super) fn begin(parts: &Adapters) -> Result<Option<Self>, HomeError> {
         let is_unsynced = CatchUp::of(parts.home.store().read()?.private()?).is_unsynced()?;
         Ok((is_unsynced || restore_guard::behind(&parts.home)?.is_some()).then(Self::default))

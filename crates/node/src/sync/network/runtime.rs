@@ -76,9 +76,6 @@ pub struct Runtime {
 
 impl Runtime {
     /// Creates a runtime without starting it. Also returns its input sender and event bus.
-    ///
-    /// # Errors
-    /// [`HomeError`].
     pub fn new(parts: Adapters) -> Result<(Self, mpsc::Sender<Input>, EventBus), HomeError> {
         let (give, inputs) = mpsc::channel(INPUT_CAPACITY);
         let events = EventBus::new();

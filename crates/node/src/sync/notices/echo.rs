@@ -30,9 +30,6 @@ pub struct Echo {
 }
 
 /// Counts an item's replies and reactions, as seen by the account `own`.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn echo(
     reader: &Reader<'_>,
     own: Account,
@@ -65,9 +62,6 @@ pub fn echo(
 }
 
 /// Finds an item in a stored feed or a notice.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn known(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
     find_item(reader, account, id)
 }

@@ -69,7 +69,6 @@ pub struct Branch {
 /// An error loading a thread.
 #[derive(Debug, thiserror::Error)]
 pub enum ThreadError {
-    /// See [`ReadError`].
     #[error(transparent)]
     Read(ReadError),
     /// The item is unknown.
@@ -86,9 +85,6 @@ impl<E: Into<ReadError>> From<E> for ThreadError {
 }
 
 /// Returns the locally known part of the thread that contains an item.
-///
-/// # Errors
-/// [`ThreadError`].
 pub fn thread(home: &Home, account: Account, id: ItemId) -> Result<ThreadView, ThreadError> {
     filtered_thread(
         &home.store().read()?,
@@ -144,9 +140,6 @@ pub(crate) fn is_truncated(reader: &Reader<'_>, root: Named) -> Result<bool, Rea
 }
 
 /// Returns the locally known structure of the thread that contains an item.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn outline(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Outline, ReadError> {
     let root = first_of_thread(reader, account, id)?;
     let replies = in_order(root, answers(reader, root, MAX_OUTLINED)?, |_| false);
@@ -154,9 +147,6 @@ pub fn outline(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Outl
 }
 
 /// Returns the root of an item's thread. A quote starts a new thread.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn first_of_thread(
     reader: &Reader<'_>,
     account: Account,

@@ -58,9 +58,6 @@ pub struct NotificationView {
 }
 
 /// Returns up to `limit` notifications, newest first, optionally from a cursor.
-///
-/// # Errors
-/// [`ReadError`].
 pub fn notifications(
     home: &Home,
     before: Option<Cursor>,

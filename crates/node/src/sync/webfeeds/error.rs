@@ -38,7 +38,6 @@ pub enum WebFeedError {
     /// The public follow list could not be updated.
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The store failed.

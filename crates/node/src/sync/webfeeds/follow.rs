@@ -53,9 +53,6 @@ pub struct WebFeedView {
 
 /// Follows a web feed or updates its options, and returns its derived account. The next
 /// [`poll`](super::poll()) fetches it.
-///
-/// # Errors
-/// [`WebFeedError`].
 pub fn follow(
     home: &Home,
     now: Millis,
@@ -118,9 +115,6 @@ pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'stati
 }
 
 /// Unfollows a web feed and deletes its posts.
-///
-/// # Errors
-/// [`WebFeedError`].
 pub fn unfollow(home: &Home, now: Millis, url: &str) -> Result<(), WebFeedError> {
     let wrong = || WebFeedError::Address(address::redacted(url));
     let (url, _) = address::with_login(url).ok_or_else(wrong)?;

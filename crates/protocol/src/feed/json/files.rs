@@ -64,9 +64,6 @@ pub fn profile(account: Account, profile: &Profile) -> Vec<u8> {
 }
 
 /// Reads `profile.json`.
-///
-/// # Errors
-/// [`JsonError`].
 pub fn parse_profile(bytes: &[u8]) -> Result<(Account, Profile), JsonError> {
     let file: ProfileFile<'_> = parse(bytes)?;
     let account = file.own.account;
@@ -121,9 +118,6 @@ pub fn follows(account: Account, follows: &Follows) -> Vec<u8> {
 }
 
 /// Reads `follows.json`.
-///
-/// # Errors
-/// [`JsonError`].
 pub fn parse_follows(bytes: &[u8]) -> Result<(Account, Follows), JsonError> {
     let file: FollowsFile<'_> = parse(bytes)?;
     let mut follows = Follows::new();
@@ -164,9 +158,6 @@ pub fn tombstones(account: Account, tombstones: &[Tombstone]) -> Vec<u8> {
 }
 
 /// Reads `tombstones/KEY.json`.
-///
-/// # Errors
-/// [`JsonError`].
 pub fn parse_tombstones(bytes: &[u8]) -> Result<(Account, Vec<Tombstone>), JsonError> {
     let file: TombstonesFile<'_> = parse(bytes)?;
     for tombstone in file.tombstones.iter() {
