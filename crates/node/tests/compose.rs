@@ -10,7 +10,7 @@ use ourspace_node::{
         },
         publish::{PublishError, Published},
     },
-    reading::{item_ref, item_ref::WhichError, read, view::ItemView},
+    reading::{item_ref, item_ref::WhichError, read},
     recovery::status,
 };
 use ourspace_protocol::{

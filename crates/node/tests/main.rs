@@ -41,6 +41,7 @@ mod mirror_killed_slow;
 mod mirror_order_slow;
 mod mirror_space;
 mod notices;
+mod offloaded;
 mod peer_blocks;
 mod peers_feeds_slow;
 mod publish_order;

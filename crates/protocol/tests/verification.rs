@@ -43,12 +43,9 @@ fn by(name: &str) -> impl FnOnce(&[u8; 32]) -> Signature {
 #[test]
 fn a_request_counts_for_its_device_and_mirror_and_names_at_most_500_accounts() {
     let grant = grant_of("phone");
-    let request = |count| {
-        let mut request = Request {
-            accounts: vec![grant.grant.account; count],
-            ..Request::default()
-        };
-        request
+    let request = |count| Request {
+        accounts: vec![grant.grant.account; count],
+        ..Request::default()
     };
     let verify = |count, signer, peers| {
         Request::verify(&request(count).sign(&grant, PEERS, by(signer)), peers)

@@ -7,10 +7,7 @@
 use std::{
     io,
     net::{Ipv4Addr, SocketAddrV4},
-    sync::{
-        Arc, Mutex, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
@@ -60,7 +57,7 @@ struct Running {
 /// A DHT client that starts on demand.
 pub(crate) struct Client {
     start: Start,
-    on: AtomicBool,
+    on: bool,
     known: Mutex<Vec<SocketAddrV4>>,
     turns: Semaphore,
     running: AsyncMutex<Option<Running>>,
@@ -72,7 +69,7 @@ impl Client {
     pub(crate) fn new(start: Start, known: Vec<SocketAddrV4>, on: bool) -> Arc<Self> {
         Arc::new(Self {
             start,
-            on: AtomicBool::new(on),
+            on,
             known: Mutex::new(known),
             turns: Semaphore::new(MAX_QUERIES),
             running: AsyncMutex::new(None),
@@ -126,20 +123,12 @@ impl Client {
     }
 
     pub(crate) fn is_on(&self) -> bool {
-        self.on.load(Ordering::Relaxed)
+        self.on
     }
 
     /// Acquires a query permit. Always `Some`, since the semaphore is never closed.
     pub(crate) async fn turn(&self) -> Option<SemaphorePermit<'_>> {
         self.turns.acquire().await.ok()
-    }
-
-    /// Enables or disables the client. Queries in progress run to completion.
-    pub(crate) async fn switch(&self, on: bool) {
-        self.on.store(on, Ordering::Relaxed);
-        if !on {
-            *self.running.lock().await = None;
-        }
     }
 
     /// Recently responsive DHT nodes.

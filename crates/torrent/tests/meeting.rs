@@ -138,18 +138,14 @@ mod slow {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn disabled_rendezvous_does_nothing() {
-        let (_testnet, net) = net(4);
         let (account, _) = signed("rendezvous");
-        let rendezvous = net.rendezvous();
-        rendezvous.switch(false).await;
+        let rendezvous = Rendezvous::new(Settings::default());
         assert!(!rendezvous.is_on());
         let refused = rendezvous.announce(account, 9, NOW).await;
         assert!(matches!(refused, Err(RendezvousError::Off)));
         assert_eq!(rendezvous.find(account, NOW).collect::<Vec<_>>().await, []);
         assert_eq!(rendezvous.join(NOW).collect::<Vec<_>>().await, []);
         assert_eq!(rendezvous.counts(), Default::default());
-        rendezvous.switch(true).await;
-        assert!(rendezvous.announce(account, 9, NOW).await.unwrap().made);
     }
 
     #[tokio::test(flavor = "multi_thread")]

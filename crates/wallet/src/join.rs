@@ -241,7 +241,7 @@ mod tests {
         ] {
             assert_eq!(Request::decode(&spelling), Ok(request));
         }
-        assert_ne!(Request::new(&key(2)).unwrap().nonce(), request.nonce());
+        assert_ne!(Request::new(&key(2)).unwrap().nonce, request.nonce);
     }
 
     #[test]

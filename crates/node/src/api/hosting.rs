@@ -165,13 +165,12 @@ impl Mirror<'_> {
         if let Some(reply) = self.serve_call(peer, request) {
             return reply;
         }
-        let response = self.try_serve(peer, request).unwrap_or_else(|error| {
-            let mut response = Response {
+        let response = self
+            .try_serve(peer, request)
+            .unwrap_or_else(|error| Response {
                 refused: Some(error.into_refusal()),
                 ..Response::default()
-            };
-            response
-        });
+            });
         serde_json::to_vec(&response).unwrap_or_default()
     }
 
@@ -179,7 +178,7 @@ impl Mirror<'_> {
         self.0.require_mirror(true)?;
         let own: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
         let Some(verified) = Request::verify(request, (peer, &own.peer)) else {
-            let mut response = Response {
+            let response = Response {
                 data: self.answer_without_grant(request, peer, &own.peer)?,
                 ..Response::default()
             };
@@ -202,7 +201,7 @@ impl Mirror<'_> {
             return Ok(response);
         }
         if matches!(request.action, Some(Action::Attachment(_))) {
-            let mut response = Response {
+            let response = Response {
                 data,
                 ..Response::default()
             };
@@ -284,7 +283,7 @@ impl Node {
         host: &Host,
         action: Action,
     ) -> Result<Response, HostError> {
-        let mut request = Request {
+        let request = Request {
             action: Some(action),
             ..Request::default()
         };

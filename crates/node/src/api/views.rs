@@ -6,7 +6,6 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, Target},
 };
-use ourspace_store::Hit;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,15 +1,10 @@
 //! Read queries, served only from the local store.
 
-use std::collections::BTreeMap;
-
 use ourspace_protocol::{
     account::Account,
-    feed::{
-        model::{ItemId, ItemKey},
-        state::{FeedState as _, StateError},
-    },
+    feed::state::{FeedState as _, StateError},
 };
-use ourspace_store::{Cursor, Hit, Reader, Search, SearchCursor, StoreError};
+use ourspace_store::{Cursor, Hit, Reader, StoreError};
 
 use crate::{
     home::{Home, HomeError},

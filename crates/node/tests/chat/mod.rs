@@ -97,7 +97,7 @@ impl User {
     }
 
     pub(crate) fn set_timer(&self, id: Peer, millis: Millis) {
-        let mut change = ConversationChange {
+        let change = ConversationChange {
             timer: Some(millis / 1_000),
             ..ConversationChange::default()
         };

@@ -200,7 +200,7 @@ fn a_request_is_bound_to_its_sender_and_to_the_device_key() {
     let [user, other] =
         [user, other].map(|one| Identity::load(&Home::open_reader(&one.home()).unwrap()).unwrap());
     let refusal = |pair, signer: &Identity, sender| {
-        let mut request = Request {
+        let request = Request {
             pair,
             ..Request::default()
         };

@@ -192,7 +192,11 @@ impl Node {
                 };
                 let snapshot = daemon.node().snapshot().unwrap();
                 let page = snapshot.account_timeline(query, |_| true).unwrap();
-                json!(snapshot.views(&page.hits).unwrap())
+                let views = page
+                    .hits
+                    .iter()
+                    .map(|hit| snapshot.view(hit.account, hit.item.id).unwrap());
+                json!(Vec::from_iter(views))
             }
             None => self.shell.json(&["timeline", "--account", of]),
         };

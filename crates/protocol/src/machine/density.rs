@@ -10,10 +10,7 @@
 
 use std::collections::VecDeque;
 
-use super::{
-    rng::Rng,
-    rows::{Key, distance, same_bits},
-};
+use super::rows::{Key, distance, same_bits};
 use crate::{hash::sha256, time::Millis};
 
 /// From this many nodes, twice the expected count indicates a cluster; below it, four times.
@@ -26,8 +23,6 @@ const SAMPLES: usize = 15;
 const PROBE_INTERVAL: Millis = 3 * 60 * 60 * 1000;
 const EARLY_INTERVAL: Millis = 60 * 1000;
 const EARLY_PROBES: usize = 3;
-/// Additional lookups that cover a region.
-const EXTRA_LOOKUPS: usize = 4;
 /// Maximum hash attempts per lookup target: about 100 ms.
 const TRIES: u64 = 1 << 20;
 

@@ -193,6 +193,13 @@ impl Rows {
         self.rows.get(key).map(|row| row.value.as_slice())
     }
 
+    /// Iterates over all encoded entries.
+    pub fn iter(&self) -> impl Iterator<Item = (&Key, &[u8])> {
+        self.rows
+            .iter()
+            .map(|(key, row)| (key, row.value.as_slice()))
+    }
+
     /// Verifies an untrusted entry and merges it into the one at `key`.
     ///
     /// Appends the keys of evicted entries to `gone`.

@@ -24,12 +24,11 @@ use crate::{
     steps::Step,
 };
 
-/// A file that is being received. Dropped, one from [`Stage::receive`](crate::Stage::receive)
-/// removes what it has written, and one from [`Stage::resume`](crate::Stage::resume) keeps it.
+/// A file that is being received. If it is dropped, [`Stage::resume`](crate::Stage::resume) finds what it has written.
 #[derive(Debug)]
 pub struct Incoming<'s> {
     volumes: &'s Volumes,
-    /// The volume to remove on drop. A resumable file gets one only when it is complete.
+    /// The volume to remove on drop. It gets one only when it is complete.
     volume: Option<VolumeId>,
     path: PathBuf,
     output: Output,
@@ -39,37 +38,21 @@ pub struct Incoming<'s> {
 }
 
 impl<'s> Incoming<'s> {
-    pub(crate) fn new(volumes: &'s Volumes) -> Result<Self, StoreError> {
-        let (volume, file) = volumes.create(Kind::Whole)?;
-        Ok(Self::of(
-            volumes,
-            Some(volume),
-            (file, volumes.path(volume)),
-        ))
-    }
-
     pub(crate) fn resumable(
         volumes: &'s Volumes,
         account: Account,
         cid: Cid,
     ) -> Result<Self, StoreError> {
         let home = volumes.folder().parent().unwrap_or(Path::new("."));
-        Ok(Self::of(volumes, None, partial::open(home, account, cid)?))
-    }
-
-    fn of(
-        volumes: &'s Volumes,
-        volume: Option<VolumeId>,
-        (file, path): (fs::File, PathBuf),
-    ) -> Self {
-        Self {
+        let (file, path) = partial::open(home, account, cid)?;
+        Ok(Self {
             volumes,
-            volume,
+            volume: None,
             output: Output::new(file, &path),
             path,
             room: AlignedBuf::new(),
             pieces: Vec::new(),
-        }
+        })
     }
 
     /// Reuses the next chunk if an earlier download left it intact on disk. Returns whether it did.

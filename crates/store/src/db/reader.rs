@@ -101,7 +101,6 @@ impl<'s> Reader<'s> {
         Ok(Feed {
             parsed: &self.shared.parsed,
             view,
-            account,
             number,
             encoder: None,
         })

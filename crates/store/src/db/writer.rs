@@ -74,7 +74,6 @@ impl Writer<'_> {
         Ok(Feed {
             parsed: &self.shared.parsed,
             view: self.view(),
-            account,
             number,
             encoder: Some(self.encoder),
         })

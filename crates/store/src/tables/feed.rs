@@ -37,7 +37,6 @@ use crate::{
 pub struct Feed<'v> {
     pub(crate) view: View<'v>,
     pub(crate) parsed: &'v ParseCache,
-    pub(crate) account: Account,
     /// The account's row ID; `None` if a snapshot does not know the account.
     pub(crate) number: Option<i64>,
     /// Item encoder; `None` in a snapshot.

@@ -89,7 +89,7 @@ fn change(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
         }
         "delete" => request.node().custom_feeds().delete(&form.feed)?,
         action => {
-            let mut change = FeedChange {
+            let change = FeedChange {
                 pinned: Some(action == "pin"),
                 ..FeedChange::default()
             };

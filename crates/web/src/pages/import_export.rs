@@ -148,7 +148,7 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
                 .files
                 .pop()
                 .ok_or_else(|| PageError::refused(request.words.t("moving-nothing")))?;
-            let mut choices = Choices {
+            let choices = Choices {
                 interactive: true,
                 parts: form
                     .files

@@ -40,7 +40,7 @@ pub(super) struct HostedLink {
     is_closed: bool,
     capacity: Option<u32>,
     admitted: Vec<Account>,
-    /// The applicants who have become users through this link. One who was removed cannot do so again.
+    /// The admitted accounts that have become users through this link. One who was removed cannot do so again.
     guests: Vec<Account>,
     applicants: Vec<Applicant>,
     declined: Vec<Account>,

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::{
     home::Home,
-    publishing::mailbox::{find_item, notice_item},
+    publishing::mailbox::notice_item,
     reading::{
         read::{self, ReadError},
         view::ItemView,

@@ -56,7 +56,7 @@ pub(super) fn play(
     let say = |from: &Node, to: Peer, text| from.messages().send_text(to.into(), text, None, None);
     let to_mara = Peer::Account(mara.account());
     say(mara, Peer::Account(teo.account()), "How was the trip?")?;
-    let mut album = FileOptions {
+    let album = FileOptions {
         album: Some(1),
         ..FileOptions::default()
     };

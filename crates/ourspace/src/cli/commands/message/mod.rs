@@ -242,7 +242,7 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
         .filter(|text| !text.trim().is_empty());
     crate::cli::parse::fits("caption", caption, MAX_TEXT)?;
     let node = context.signing_node()?;
-    let mut options = FileOptions {
+    let options = FileOptions {
         original: given.original,
         voice: given.voice,
         reply_to: given.reply_to,
