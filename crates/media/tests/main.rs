@@ -3,7 +3,6 @@
 #![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
 // Shared fixtures.
-#[path = "support/pictures.rs"]
 mod made;
 mod support;
 

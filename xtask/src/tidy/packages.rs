@@ -13,7 +13,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (&["linkify"], &["ourspace-protocol"]),
     (
         &["comrak", "entities"],
-        &["ourspace-protocol", "ourspace-text", "ourspace-node"],
+        &[
+            "ourspace-protocol",
+            "ourspace-text",
+            "ourspace-import",
+            "ourspace-node",
+        ],
     ),
     (
         &["caseless", "finl_unicode", "unicode-normalization"],

@@ -1,4 +1,4 @@
-//! Phone alerts, sent to a server on loopback. `platform_linux` has a test with ntfy itself.
+//! Phone alerts, sent to a server on loopback. `platforms::linux` has a test with ntfy itself.
 
 use std::{
     io::{Read as _, Write as _},

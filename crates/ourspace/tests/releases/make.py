@@ -1,4 +1,4 @@
-"""Makes the archive of a release that `compat_release.rs` and `peers_upgrade` open.
+"""Makes the archive of a release that the tests in `upgrade/` open.
 
     python3 make.py PROGRAM ANVIL OUTPUT.tar.gz
 

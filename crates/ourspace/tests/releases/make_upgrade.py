@@ -1,4 +1,4 @@
-"""Makes an archive of data directories just before an upgrade, for `peers_upgrade`.
+"""Makes an archive of data directories just before an upgrade, for the tests in `upgrade/`.
 
     python3 make_upgrade.py PROGRAM COUNTERPART RELEASE-SCENARIO.tar.gz
 
