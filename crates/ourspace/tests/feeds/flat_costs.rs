@@ -279,7 +279,10 @@ fn the_onion_addresses_of_a_follow_are_read_without_those_of_the_others() {
             })
             .unwrap();
         home.store().take_steps().unwrap();
-        ourspace_node::sync::tor::onions_of(&home, account(7)).unwrap();
+        // Steps are sampled in tens, so ten calls count those of one exactly.
+        for _ in 0..10 {
+            ourspace_node::sync::tor::onions_of(&home, account(7)).unwrap();
+        }
         home.store().take_steps().unwrap().values().sum::<u64>()
     });
     assert!(usual > 0 && large < 2 * usual, "{usual} {large}");

@@ -138,7 +138,7 @@ fn a_newcomer_writes_at_once_and_leaves_before_anyone_returns() {
     let mut ada = member_of(&mirror, "Ada");
     let id = &choir(&ada);
     let new = create(&ada, &["--group", id]);
-    assert!(!text(&new["link"]).contains('~'));
+    assert!(text(&new["link"]).contains("~ourspace-mirror:"));
     close_laptop(&mut ada);
     let mut bea = person("Bea");
     assert_eq!(open(&bea, "show", &new["url"])["group_name"], "Choir");
@@ -146,7 +146,7 @@ fn a_newcomer_writes_at_once_and_leaves_before_anyone_returns() {
     send(&bea, id, "first");
     close_laptop(&mut bea);
 
-    // The long form has no guest code, but names the mirror among its peers.
+    // The long form names the mirror too.
     let cy = member_of(&mirror, "Cy");
     open(&cy, "accept", &new["link"]);
     until("the join", || {

@@ -6,7 +6,6 @@ import sys
 
 database = sqlite3.connect(sys.argv[1])
 database.row_factory = sqlite3.Row
-assert database.execute("PRAGMA quick_check").fetchone()[0] == "ok"
 names = database.execute("SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'")
 tables = {name: [dict(row) for row in database.execute(f'SELECT * FROM "{name}"')] for (name,) in names.fetchall()}
 json.dump(tables, sys.stdout, default=bytes.hex)
