@@ -5,6 +5,7 @@
 
 use std::{
     cell::Cell,
+    future::poll_fn,
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     pin::pin,
     sync::{
@@ -36,13 +37,23 @@ pub fn may_block() -> bool {
     IN_BROWSER || MAY_BLOCK.get()
 }
 
-/// Runs a function on a new thread, whichever executor awaits it. A panic is passed on.
-pub async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let (sender, result) = oneshot::channel();
+/// Runs an `async` function that blocks on a new thread, whichever executor awaits it. A panic is passed on, and
+/// dropping the returned future cancels the function at its next `await`.
+pub async fn on_thread<T: Send + 'static>(work: impl AsyncFnOnce() -> T + Send + 'static) -> T {
+    let (mut sender, result) = oneshot::channel();
     let runtime = Handle::try_current();
     thread::spawn(move || {
         let _entered = runtime.as_ref().map(Handle::enter);
-        sender.send(catch_unwind(AssertUnwindSafe(work))).ok();
+        let outcome = catch_unwind(AssertUnwindSafe(|| {
+            let mut work = pin!(work());
+            block_on(poll_fn(|context| match sender.poll_closed(context) {
+                Poll::Ready(()) => Poll::Ready(None),
+                Poll::Pending => work.as_mut().poll(context).map(Some),
+            }))
+        }));
+        if let Some(outcome) = outcome.transpose() {
+            sender.send(outcome).ok();
+        }
     });
     let result = result.await.unwrap_or_else(|error| Err(Box::new(error)));
     result.unwrap_or_else(|panic| resume_unwind(panic))
@@ -188,11 +199,30 @@ mod tests {
     use super::*;
 
     #[test]
+    fn dropping_the_future_cancels_the_work_on_its_thread() {
+        let (sender, received) = std::sync::mpsc::channel();
+        let mut future = Box::pin(on_thread(async move || {
+            sender.send(()).unwrap();
+            std::future::pending::<()>().await;
+        }));
+        assert!(
+            future
+                .as_mut()
+                .poll(&mut Context::from_waker(Waker::noop()))
+                .is_pending()
+        );
+        let wait = || received.recv_timeout(Duration::from_secs(30));
+        assert_eq!(wait(), Ok(()));
+        drop(future);
+        assert_eq!(wait(), Err(RecvTimeoutError::Disconnected));
+    }
+
+    #[test]
     fn a_wake_up_survives_a_nested_wait() {
         let (sender, done) = std::sync::mpsc::channel();
         let mut is_first = true;
         thread::spawn(move || {
-            block_on(std::future::poll_fn(|cx| {
+            block_on(poll_fn(|cx| {
                 if !std::mem::take(&mut is_first) {
                     return Poll::Ready(sender.send(()));
                 }

@@ -13,7 +13,7 @@ use std::{
 };
 
 use ourspace_platform::task::sleep;
-use ourspace_platform::task::{block_on, may_block, on_thread};
+use ourspace_platform::task::{may_block, on_thread};
 use ourspace_protocol::{
     account::Account,
     feed::state::FeedState as _,
@@ -111,7 +111,7 @@ impl MirrorRestore {
     ) -> Result<(Restored, Vec<KeptBackup>)> {
         if !may_block() {
             let home = home.to_owned();
-            return on_thread(move || block_on(self.run(&home, runner, now, progress))).await;
+            return on_thread(async move || self.run(&home, runner, now, progress).await).await;
         }
         for_mirror::check_free(home)?;
         let absolute = std::path::absolute(home)?;

@@ -203,7 +203,7 @@ pub async fn join_by_link(path: &Path, code: &LinkCode, runner: Arc<NodeRunner>)
     if !may_block() {
         let path = path.to_owned();
         let code = code.clone();
-        return on_thread(move || block_on(join_by_link(&path, &code, runner))).await;
+        return on_thread(async move || join_by_link(&path, &code, runner).await).await;
     }
     let device = device_key_of(&account::begin(path)?)?;
     let folder = tempfile::tempdir()?;

@@ -10,7 +10,7 @@ macro_rules! offload {
         if !ourspace_platform::task::may_block() {
             let $copy = $crate::handle::Node::clone($node);
             $(let $borrowed = $crate::handle::offload::Own::own($borrowed);)*
-            let call = move || ourspace_platform::task::block_on($call);
+            let call = async move || $call.await;
             return ourspace_platform::task::on_thread(call).await;
         }
     };
