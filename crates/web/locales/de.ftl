@@ -569,7 +569,7 @@ reader-play = Abspielen
 reader-follow = Um diesem Konto zu folgen, öffne OurSpace und füge diese Adresse unter „Personen“ ein.
 
 invite = Einladen
-invite-text = Sende diese Einladung, oder lass den Code scannen. Sie funktioniert auf Smartphones und Computern.
+invite-text = Sende diese Einladung, oder lass den Code scannen.
 invite-direct = Dieser Link funktioniert überall im Internet.
 invite-relayed = Dieser Link funktioniert überall im Internet, über ein Relay.
 invite-mirror = Dieser Link funktioniert überall im Internet, über deinen Spiegel.
@@ -1729,6 +1729,7 @@ host-backup-text = Der Spiegel bewahrt eine verschlüsselte Sicherung deiner Nac
 host-backup-deletes = Das Ausschalten löscht dort die Sicherungen all deiner Geräte.
 host-backup-now = Jetzt sichern
 host-backup-last = Letzte Sicherung: { $x }
+host-backup-stopped = Sicherungen ruhen, bis der Spiegel aktualisiert wird.
 host-backup-pending = Eine Sicherung ist unterwegs.
 host-backup-off = Er bewahrt keine Sicherung dieses Geräts auf.
 host-backup-expires = Deine Sicherung dort wird nicht mehr aktualisiert. Sie lässt sich bis { $x } wiederherstellen und wird dann gelöscht.

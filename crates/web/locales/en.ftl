@@ -569,7 +569,7 @@ reader-play = Play
 reader-follow = To follow this account, open OurSpace and paste this address under People.
 
 invite = Invite
-invite-text = Send this invitation, or let a friend scan the code. It works on phones and computers.
+invite-text = Send this invitation, or let a friend scan the code.
 invite-direct = This link works anywhere on the internet.
 invite-relayed = This link works anywhere on the internet, through a relay.
 invite-mirror = This link works anywhere on the internet, through your mirror.
@@ -1730,6 +1730,7 @@ host-backup-text = The mirror keeps an encrypted backup with your messages, draf
 host-backup-deletes = Turning this off deletes the backups of all your devices there.
 host-backup-now = Back up now
 host-backup-last = Last backup: { $x }
+host-backup-stopped = Backups have stopped until the mirror is upgraded.
 host-backup-pending = A backup is on its way.
 host-backup-off = It keeps no backup of this device.
 host-backup-expires = Your backup there is no longer updated. It can be restored until { $x }, and is then deleted.

@@ -569,7 +569,7 @@ reader-play = Reproducir
 reader-follow = Para seguir a esta cuenta, abre OurSpace y pega esta dirección en Personas.
 
 invite = Invitar
-invite-text = Envía esta invitación o deja que escaneen el código. Funciona en móviles y ordenadores.
+invite-text = Envía esta invitación o deja que escaneen el código.
 invite-direct = Este enlace funciona desde cualquier lugar de internet.
 invite-relayed = Este enlace funciona desde cualquier lugar de internet, a través de un relé.
 invite-mirror = Este enlace funciona en todo internet, a través de tu réplica.
@@ -1729,6 +1729,7 @@ host-backup-text = La réplica guarda una copia cifrada de tus mensajes, borrado
 host-backup-deletes = Al desactivarlo se borran allí las copias de todos tus dispositivos.
 host-backup-now = Hacer copia ahora
 host-backup-last = Última copia: { $x }
+host-backup-stopped = Las copias están detenidas hasta que se actualice la réplica.
 host-backup-pending = Hay una copia en camino.
 host-backup-off = No guarda ninguna copia de este dispositivo.
 host-backup-expires = Tu copia de seguridad allí ya no se actualiza. Se puede restaurar hasta el { $x }, y después se borra.

@@ -137,6 +137,10 @@ impl Explain {
             _ if let Some(until) = backup.expires.as_deref().and_then(parse_rfc3339) => {
                 self.0.x("host-backup-expires", &self.0.day(until))
             }
+            (Some(_), time) if host.state == HostState::Outdated => {
+                let last = time.map(|time| self.0.x("host-backup-last", &self.0.day(time)));
+                Vec::from_iter([self.0.t("host-backup-stopped")].into_iter().chain(last)).join(" ")
+            }
             _ if backup.cause == Some(BackupCause::Stale) && !backup.pending => {
                 self.0.t("host-backup-stale")
             }

@@ -144,6 +144,15 @@ impl Hosts<'_> {
                 request.action = None;
                 self.0.send_to_host(&host, &request).await?
             }
+            // The mirror has paired already, and would keep the feed of a user who cannot leave it.
+            Err(HostError::Outdated) => {
+                let leave = Request {
+                    leave: true,
+                    ..Request::default()
+                };
+                self.0.exchange_with_host(&host, &leave).await?;
+                return Err(HostError::Outdated);
+            }
             response => response?,
         };
         host.backup.enabled = backup && !host.response.backups_off;
@@ -177,6 +186,7 @@ impl Hosts<'_> {
 
     async fn change(self, id: Option<&str>, action: Action) -> Result<(String, Response)> {
         let host = self.one(id)?;
+        host.check_version()?;
         let response = self.ask(&host, action).await?;
         self.0.hosts().update(&host.peer, |mut host| {
             host.response.handle.clone_from(&response.handle);

@@ -2,22 +2,24 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 
+use ourspace_protocol::tox::Peer;
 use ourspace_store::{Private, StoreError, Writer};
 use ourspace_wallet::SecretKey;
 use zeroize::Zeroizing;
 
 const SALT: &str = "invitation.salt";
-/// No longer changed, but the open invitations of a data directory may depend on it.
-const FRIENDS_SALT: &str = "invitation.salt/friends";
 
-/// The key that tags this device's invitations to be friends.
+/// The key that tags this device's invitations to be friends, or that tagged a group's links in release 0.4.0.
 pub(crate) fn key(
     private: Private<'_>,
     device: &SecretKey,
+    group: Option<Peer>,
 ) -> Result<Zeroizing<[u8; 32]>, StoreError> {
+    let name = group.map_or_else(|| format!("{SALT}/friends"), |id| format!("{SALT}/{id}"));
     let shared: u64 = private.setting(SALT)?.unwrap_or(0);
-    let own: u64 = private.setting(FRIENDS_SALT)?.unwrap_or(0);
-    Ok(device.derive(&format!("ourspace {FRIENDS_SALT} {shared} {own}")))
+    // This salt is no longer changed, but the open invitations of a data directory may depend on it.
+    let own: u64 = private.setting(&name)?.unwrap_or(0);
+    Ok(device.derive(&format!("ourspace {name} {shared} {own}")))
 }
 
 /// A restored data directory does not know which invitations were used or revoked since.

@@ -235,7 +235,7 @@ impl Invitations<'_> {
             Some(_) => rng.key().0.into(),
             None => {
                 let device = device_key_of(node.home()).map_err(FriendError::from)?;
-                ticket_keys::key(private, &device)?
+                ticket_keys::key(private, &device, None)?
             }
         };
         let expires = match options.lifetime {

@@ -151,6 +151,14 @@ def link(program: Path, _counterpart: Path, output: Path) -> None:
     archive(output, ["home", "friend"], {"group": group})
 
 
+def ticket(program: Path, _counterpart: Path, output: Path) -> None:
+    """Release 0.4.0 has given out a group's link, which nobody has used yet."""
+    with new_account(program, "home").run() as ada:
+        group = ada.cli("chat", "create", "Family")["id"]
+        unused = ada.cli("invite", "create", "--group", group)["link"]
+    archive(output, ["home"], {"link": unused})
+
+
 def blog(program: Path, _counterpart: Path, output: Path) -> None:
     """Release 0.3.0 has website settings outside its feed, and articles due in 30 minutes and in 2 days."""
     home = new_account(program, "home")
@@ -162,7 +170,7 @@ def blog(program: Path, _counterpart: Path, output: Path) -> None:
     archive(output, ["home"], {})
 
 
-SCENARIOS = {scenario.__name__: scenario for scenario in (follower, friends, move, mirror, member, link, blog)}
+SCENARIOS = {scenario.__name__: scenario for scenario in (follower, friends, move, mirror, member, link, ticket, blog)}
 
 if __name__ == "__main__":
     arguments = [Path(path).resolve() for path in sys.argv[1:]]

@@ -237,6 +237,21 @@ fn check_site(release: &str) {
     assert_eq!(posts(&shell.json(&["timeline"]), own), released);
 }
 
+#[test]
+fn a_mirror_that_is_too_old_is_named_and_gets_no_request() {
+    for archive in ["0.3.0-mirror", "0.4.0-mirror"] {
+        let shell = with_released_password();
+        extract(&shell, archive, "home");
+        let node = Node::of(shell);
+        for command in ["host invite", "host handle ada", "host backup"] {
+            let words = Vec::from_iter(command.split(' '));
+            refuses(&node.shell, &words, "ask its operator to upgrade it");
+        }
+        let host = &node.shell.json(&["host"])["hosts"][0];
+        assert_eq!(host["backup"]["pending"], false, "{archive}");
+    }
+}
+
 /// The content of the files below a folder, without the locks and the empty log that opening a
 /// database touches.
 pub(super) fn stored_files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {

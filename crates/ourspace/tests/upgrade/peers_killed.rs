@@ -18,7 +18,7 @@ const OPEN: [&str; 2] = ["encryption", "off"];
 const SIGKILL: i32 = 9;
 
 /// Each data directory, as `archive/entry`. The first five are the accounts with the most features.
-const HOMES: [&str; 26] = [
+const HOMES: [&str; 27] = [
     "0.1.0/home",
     "0.2.0/home",
     "0.3.0/home",
@@ -43,6 +43,7 @@ const HOMES: [&str; 26] = [
     "0.4.0-member/newcomer",
     "0.4.0-mirror/home",
     "0.4.0-mirror/mirror",
+    "0.4.0-ticket/home",
     "0.5.0/friend",
     "0.5.0/mirror",
 ];

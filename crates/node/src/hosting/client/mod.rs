@@ -209,10 +209,10 @@ impl Host {
 
     /// Fails if its last report showed that it is too old.
     pub(crate) fn check_version(&self) -> Result<(), HostError> {
-        self.response
-            .is_current
-            .then_some(())
-            .ok_or(HostError::Outdated)
+        match self.response.is_current || self.response == Response::default() {
+            true => Ok(()),
+            false => Err(HostError::Outdated),
+        }
     }
 
     pub(crate) fn is_unreachable(&self) -> bool {

@@ -89,7 +89,7 @@ impl Host {
             Some(Refusal::Revoked) => HostState::Revoked,
             Some(Refusal::NotPaired) => HostState::Removed,
             Some(_) => HostState::Unreachable,
-            None if !response.is_current => HostState::Outdated,
+            None if self.check_version().is_err() => HostState::Outdated,
             None if self.is_behind && !response.has_root => HostState::WrongClock,
             None if response.over_quota => HostState::OverQuota,
             None if response.full && !response.has_root => HostState::Full,
@@ -113,9 +113,11 @@ impl Host {
     fn backup_view(&self, reader: &Reader<'_>) -> Result<HostBackup, StoreError> {
         let is_removed = self.failure == Some(Refusal::NotPaired);
         let enabled = self.keeps_backup(reader)? && !is_removed;
+        let outdated = self.check_version().err().filter(|_| enabled);
         let files = self.attachments(reader)?;
         let (problem, cause) = match (&self.backup.problem, files.problem) {
             _ if is_removed => (None, None),
+            _ if let Some(error) = &outdated => (Some(error.to_string()), None),
             (None, Some(problem)) => (Some(problem), Some(BackupCause::Interrupted)),
             (problem, _) => (problem.clone(), self.backup.cause),
         };
@@ -130,7 +132,8 @@ impl Host {
                 .filter(|_| is_removed)
                 .map(rfc3339),
             current: enabled && !is_incomplete && problem.is_none() && !self.is_unreachable(),
-            pending: !is_removed && self.backup.requests > 0 || is_incomplete && problem.is_none(),
+            pending: !is_removed && outdated.is_none() && self.backup.requests > 0
+                || is_incomplete && problem.is_none(),
             problem,
             cause,
             skipped_files: files.skipped,

@@ -6,6 +6,7 @@ use clap::{Args, Subcommand};
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::{
     api::{InvitationState, InvitationView, LinkOptions, Node, OpenLink},
+    hosting::{HostError, HostState},
     sync::connectivity::Invite,
 };
 use ourspace_platform::task::block_on;
@@ -328,7 +329,12 @@ fn create(
             "Each person waits for approval: see `ourspace invite list` and `ourspace invite approve`.",
         );
     }
-    if !new.on_mirror && places.is_some() {
+    let hosts = node.hosts().status()?.hosts;
+    if !new.on_mirror && hosts.iter().any(|host| host.state == HostState::Outdated) {
+        context
+            .output
+            .say(format_args!("warning: {}", HostError::Outdated));
+    } else if !new.on_mirror && places.is_some() {
         context.output.say(
             "warning: your mirror does not have it yet, so this is the long form. Keep your node running; `ourspace invite list` then shows the short one.",
         );

@@ -100,6 +100,22 @@ fn a_0_4_group_with_an_open_link_stays_whole() {
     );
 }
 
+#[test]
+fn a_0_4_group_link_is_refused_and_says_so() {
+    let archive = Archive::open("0.4.0-ticket");
+    let ada = without_tox(archive.resume("home"));
+    let newcomer = archive.empty_shell();
+    newcomer.run(&["init", "--yes"]).ok();
+    let cy = beside(newcomer, &ada);
+    let link = archive.text("link");
+    cy.shell.run(&["invite", "accept", link]).ok();
+    until("the refusal", || {
+        cy.shell.json(&["invite", "show", link])["refusal"] == "revoked"
+    });
+    assert_eq!(group(&ada)["members"].as_array().unwrap().len(), 1);
+    assert_eq!(ada.shell.json(&["invite", "list"]), serde_json::json!([]));
+}
+
 /// Release 0.3.0 stored no confirmed time, so a node without peers counts from when the draft was saved.
 #[test]
 fn a_0_3_scheduled_article_is_published_unless_the_clock_has_jumped() {

@@ -59,7 +59,11 @@ pub(crate) fn requests(
                     signing_key,
                 }) => {
                     let private = writer.private();
-                    match ManagedLink::of_ticket(private, ticket, Some(group))? {
+                    let link = match ManagedLink::of_ticket(private, ticket, Some(group))? {
+                        None => tickets::withdrawn_link(private, &device, own, group, ticket, now)?,
+                        known => known,
+                    };
+                    match link {
                         _ if !requests::may_send(writer, &prekey, now)? => false,
                         Some(mut link) => {
                             link.present(Applicant::new(&prekey, &name, ticket, signing_key, now));
