@@ -13,8 +13,8 @@ use serde_json::Value;
 use super::archives::{extract, stored_files, with_released_password};
 use crate::support::{Done, Shell};
 
-/// Opens the data directory for writing, and changes nothing.
-const OPEN: [&str; 2] = ["encryption", "off"];
+/// Upgrades the data directory, and changes nothing else.
+const OPEN: [&str; 1] = ["status"];
 const SIGKILL: i32 = 9;
 
 /// Each data directory, as `archive/entry`. The first five are the accounts with the most features.
@@ -48,13 +48,25 @@ const HOMES: [&str; 27] = [
     "0.5.0/mirror",
 ];
 
-/// Tables that hold no data of the user: counters of caches, and the chain of incremental backups, which
-/// starts again.
-const RESET_TABLES: [&str; 3] = ["follow_revision", "name_revision", "backup_chain"];
-/// Columns that a migration or repair changes on purpose.
-const CHANGED_COLUMNS: [(&str, &str); 1] = [("carrier", "state")];
-/// Prefixes of the settings that move to a table or are rewritten.
-const CHANGED_SETTINGS: [&str; 1] = ["store.item_indexes"];
+/// Prefixes of the tables that start again: the search index, counters of caches, and the chain of increments.
+const RESET_TABLES: [&str; 4] = [
+    "search_",
+    "follow_revision",
+    "name_revision",
+    "backup_chain",
+];
+/// Columns that a repair changes on purpose.
+const CHANGED_COLUMNS: [(&str, &str); 2] = [("carrier", "state"), ("chat_entry", "operation")];
+/// Prefixes of the settings whose values are rewritten. The tests in `archives` check the groups' state.
+const CHANGED_SETTINGS: [&str; 5] = [
+    "store.search",
+    "store.recipients",
+    "store.roots",
+    "chat.group/",
+    "chat.outbox/",
+];
+/// The setting that `pending_repair` replaces.
+const REMOVED_SETTING: &str = "chat.upgraded";
 
 type Row = BTreeMap<String, Value>;
 
@@ -92,16 +104,20 @@ impl Released {
     fn read(home: &str) -> Self {
         let shell = unpack(home);
         let mut tables = tables(&shell);
-        tables.retain(|name, rows| !rows.is_empty() && !RESET_TABLES.contains(&name.as_str()));
+        tables.retain(|name, _| !RESET_TABLES.iter().any(|start| name.starts_with(start)));
         for (table, column) in CHANGED_COLUMNS {
             for row in tables.get_mut(table).into_iter().flatten() {
                 row.remove(column);
             }
         }
-        tables.get_mut("setting").unwrap().retain(|row| {
+        let settings = tables.get_mut("setting").unwrap();
+        settings.retain(|row| row["name"] != REMOVED_SETTING);
+        for row in settings {
             let name = row["name"].as_str().unwrap();
-            !CHANGED_SETTINGS.iter().any(|start| name.starts_with(start))
-        });
+            if CHANGED_SETTINGS.iter().any(|start| name.starts_with(start)) {
+                row.remove("value");
+            }
+        }
         let files = blocks_and_keys(&shell.home());
         Self { tables, files }
     }

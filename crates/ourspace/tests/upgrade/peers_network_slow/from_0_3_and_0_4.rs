@@ -103,7 +103,14 @@ fn a_0_4_group_with_an_open_link_stays_whole() {
 #[test]
 fn a_0_4_group_link_is_refused_and_says_so() {
     let archive = Archive::open("0.4.0-ticket");
-    let ada = without_tox(archive.resume("home"));
+    let shell = archive.resume("home");
+    // A copy forgets its invitations, but a data directory that is upgraded in place does not.
+    let home = ourspace_node::Home::open(&shell.home()).unwrap();
+    home.store()
+        .write(|writer| writer.remove_setting("invitation.salt"))
+        .unwrap();
+    drop(home);
+    let ada = without_tox(shell);
     let newcomer = archive.empty_shell();
     newcomer.run(&["init", "--yes"]).ok();
     let cy = beside(newcomer, &ada);
