@@ -42,10 +42,12 @@ const COMPRESS: &str = "import brotli, sys; data = sys.stdin.buffer.read(); \
     sys.stdout.buffer.write(len(data).to_bytes(4, 'little') + brotli.compress(data, lgwin=24))";
 const ENVIRONMENT: [(&str, &str); 7] = [
     ("RUSTC_BOOTSTRAP", "1"),
-    // Tokio otherwise refuses the features that axum turns on, although nothing here uses them.
+    // Tokio otherwise refuses the features that axum turns on, although nothing here uses them. A panic is a bare
+    // trap, which the shell reports as a crash: messages and the code that formats them would add to the download.
     (
         "RUSTFLAGS",
-        "--cfg tokio_unstable -C target-feature=+simd128",
+        "--cfg tokio_unstable -C target-feature=+simd128 -Z location-detail=none \
+         -Z unstable-options -C panic=immediate-abort",
     ),
     ("CARGO_INCREMENTAL", "0"),
     ("CARGO_PROFILE_WEBAPP_TRIM_PATHS", "all"),

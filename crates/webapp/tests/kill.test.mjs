@@ -56,7 +56,7 @@ test(`${KILLS} kills of the worker and the browser lose nothing that was acknowl
     [],
   );
   assert.deepEqual(
-    phone.errors.filter((text) => /ERROR|panicked/.test(text)),
+    phone.errors.filter((text) => /ERROR|RuntimeError/.test(text)),
     [],
   );
   assert.ok(acknowledged.size > KILLS / 2);

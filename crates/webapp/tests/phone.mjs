@@ -76,7 +76,7 @@ export class Phone {
     this.context.setDefaultTimeout(90_000);
     this.page = await this.context.newPage();
     this.page.on("pageerror", (error) => this.errors.push(error.message));
-    this.page.on("console", (message) => /panicked|RuntimeError|WARN|ERROR/.test(message.text()) && this.errors.push(message.text()));
+    this.page.on("console", (message) => /RuntimeError|WARN|ERROR/.test(message.text()) && this.errors.push(message.text()));
     this.devtools = await this.context.newCDPSession(this.page);
   }
 
