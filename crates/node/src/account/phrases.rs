@@ -1,6 +1,7 @@
 //! A new account's recovery phrase and successor phrase, until the user has written them down.
 //!
 //! They are encrypted under the account key, so they need the password, and survive a change of it.
+//! A backup has only the recovery phrase: the successor phrase is the rescue from whoever opens one.
 
 use std::io::Read as _;
 
@@ -19,13 +20,13 @@ use crate::{
     publishing::attach::random_seed,
 };
 
-/// The recovery phrase, then the successor phrase.
-pub type Phrases = [Mnemonic; 2];
+/// The recovery phrase, then the successor phrase unless the data directory was restored.
+pub type Phrases = Vec<Mnemonic>;
 
 #[derive(Serialize, Deserialize)]
 struct Sealed {
     salt: [u8; 32],
-    /// The bytes of entropy in each phrase. The first is 0 once only the successor phrase is left.
+    /// The bytes of entropy in each phrase. It is 0 for one that is absent.
     sizes: [usize; 2],
     ciphertext: Vec<u8>,
 }
@@ -34,38 +35,50 @@ pub(crate) fn setting(account: Account) -> String {
     format!("account.phrases/{account}")
 }
 
+/// The setting with the recovery phrase alone, for backups.
+pub(crate) fn recovery_setting(account: Account) -> String {
+    setting(account) + "/recovery"
+}
+
+fn load(reader: &Reader<'_>, own: Account) -> Result<Option<Sealed>, StoreError> {
+    let both = reader.setting(&setting(own))?;
+    Ok(both.or(reader.setting(&recovery_setting(own))?))
+}
+
 fn file_key(key: &SecretKey, salt: &[u8]) -> Key {
     Key(Key(*key.derive("ourspace/phrases")).derive(&[salt]))
 }
 
 /// Stores the phrases of an account that is about to be created.
 pub fn keep(home: &Home, key: &SecretKey, phrases: [&Mnemonic; 2]) -> Result<(), StoreError> {
-    seal(home, key, phrases.map(Mnemonic::entropy))
+    let both = seal(key, phrases.map(Mnemonic::entropy))?;
+    let recovery = seal(key, [phrases[0].entropy(), &[]])?;
+    home.store().write(|writer| {
+        writer.put_setting(&setting(key.address()), &both)?;
+        writer.put_setting(&recovery_setting(key.address()), &recovery)
+    })
 }
 
-fn seal(home: &Home, key: &SecretKey, entropy: [&[u8]; 2]) -> Result<(), StoreError> {
+fn seal(key: &SecretKey, entropy: [&[u8]; 2]) -> Result<Sealed, StoreError> {
     let salt = random_seed()?;
     let mut ciphertext = Vec::new();
     Encryptor::new(entropy[0].chain(entropy[1]), file_key(key, &salt))
         .read_to_end(&mut ciphertext)
         .map_err(StoreError::Input)?;
-    let sealed = Sealed {
+    Ok(Sealed {
         salt,
         sizes: entropy.map(<[u8]>::len),
         ciphertext,
-    };
-    home.store()
-        .write(|writer| writer.put_setting(&setting(key.address()), &sealed))
+    })
 }
 
 /// Whether the recovery phrase has yet to be saved.
 pub(crate) fn are_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
-    let sealed: Option<Sealed> = reader.setting(&setting(own))?;
-    Ok(sealed.is_some_and(|one| one.sizes[0] > 0))
+    Ok(load(reader, own)?.is_some_and(|one| one.sizes[0] > 0))
 }
 
-pub(crate) fn is_successor_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
-    Ok(reader.setting::<Sealed>(&setting(own))?.is_some())
+pub(crate) fn is_any_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(load(reader, own)?.is_some())
 }
 
 /// The recovery phrase and the successor phrase, each until it is saved.
@@ -86,8 +99,7 @@ pub(crate) fn open(
         let (own, successor) = entropy.split_at_checked(sizes[0])?;
         Some([own, successor].map(|bytes| Mnemonic::from_entropy(bytes.to_vec().into())))
     };
-    Ok(reader
-        .setting(&setting(key.address()))?
+    Ok(load(reader, key.address())?
         .and_then(open)
         .unwrap_or_default())
 }
@@ -95,10 +107,14 @@ pub(crate) fn open(
 /// Erases the recovery phrase alone.
 pub(crate) fn erase_recovery_phrase(home: &Home, key: &SecretKey) -> Result<(), HomeError> {
     let [_, Some(successor)] = open(&home.store().read()?, key)? else {
-        return Ok(());
+        return erase(home, key.address());
     };
+    let left = seal(key, [&[], successor.entropy()])?;
     home.writable(|home| {
-        seal(home, key, [&[], successor.entropy()])?;
+        home.store().write(|writer| {
+            writer.remove_setting(&recovery_setting(key.address()))?;
+            writer.put_setting(&setting(key.address()), &left)
+        })?;
         home.store().empty_log()?;
         Ok(())
     })
@@ -106,8 +122,10 @@ pub(crate) fn erase_recovery_phrase(home: &Home, key: &SecretKey) -> Result<(), 
 
 pub(crate) fn erase(home: &Home, own: Account) -> Result<(), HomeError> {
     home.writable(|home| {
-        home.store()
-            .write(|writer| writer.remove_setting(&setting(own)))?;
+        home.store().write(|writer| {
+            writer.remove_setting(&recovery_setting(own))?;
+            writer.remove_setting(&setting(own))
+        })?;
         home.store().empty_log()?;
         Ok(())
     })

@@ -23,7 +23,7 @@ impl PendingPhrases<'_> {
     /// Those phrases.
     pub fn pending(self, key: &SecretKey) -> Result<Option<Phrases>, HomeError> {
         let [own, successor] = phrases::open(&self.0.home().store().read()?, key)?;
-        Ok(own.zip(successor).map(Phrases::from))
+        Ok(own.map(|own| std::iter::once(own).chain(successor).collect()))
     }
 
     /// Erases them, once the user has shown that they are written down.
@@ -47,7 +47,7 @@ impl PhraseSteps<'_> {
     /// Whether a phrase has yet to be saved.
     pub fn has_next(self) -> Result<bool, HomeError> {
         let reader = self.0.home().store().read()?;
-        Ok(phrases::is_successor_pending(&reader, self.0.account())?)
+        Ok(phrases::is_any_pending(&reader, self.0.account())?)
     }
 
     /// The phrase to save next.

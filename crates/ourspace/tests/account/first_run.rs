@@ -33,7 +33,11 @@ fn check_stored(shell: &Shell, phrases: &serde_json::Value) {
     restored
         .run(&["restore", shell.folder().join("backup").to_str().unwrap()])
         .ok();
-    assert_eq!(restored.json(&["phrases"]), *phrases);
+    // Whoever opens a backup must not get the account's rescue too.
+    let only_recovery = json!({ "pending": true, "recovery": phrases["recovery"] });
+    assert_eq!(restored.json(&["phrases"]), only_recovery);
+    restored.run(&["phrases", "--written"]).ok();
+    assert_eq!(restored.json(&["phrases"]), json!({ "pending": false }));
 }
 
 #[test]

@@ -17,7 +17,7 @@ pub(super) struct Check {
     /// Where the answers go, and the page with the phrases.
     pub(super) urls: (&'static str, &'static str),
     /// Each phrase's heading and questions.
-    phrases: [(String, Vec<Question>); 2],
+    phrases: Vec<(String, Vec<Question>)>,
 }
 
 struct Question {
@@ -31,41 +31,42 @@ struct Question {
 impl Check {
     /// Asks for one word from each half of each phrase. The account picks them, so a reload asks for
     /// the same ones. `answers` is `None` until the form is sent.
-    pub(super) fn new(
+    pub(super) fn new<'m>(
         account: Account,
-        [own, successor]: [&Mnemonic; 2],
+        phrases: impl IntoIterator<Item = &'m Mnemonic>,
         words: Locale,
         answers: Option<&BTreeMap<String, String>>,
     ) -> Self {
         let mut picks = account.0.into_iter().map(usize::from);
-        let phrases = [
-            ("recovery", "list-title", own.words()),
-            ("successor", "list-successor", successor.words()),
-        ];
-        let phrases = phrases.map(|(name, heading, phrase)| {
-            let half = phrase.len() / 2;
-            let questions = [0, half].into_iter().zip(&mut picks).map(|(start, pick)| {
-                let at = start + pick % half;
-                let field = format!("{name}-{}", at + 1);
-                let answer = answers
-                    .and_then(|all| all.get(&field))
-                    .map(|text| text.trim().to_lowercase())
-                    .unwrap_or_default();
-                Question {
-                    number: at + 1,
-                    is_wrong: answers.is_some() && answer != phrase[at],
-                    field,
-                    answer,
-                }
+        let names = [("recovery", "list-title"), ("successor", "list-successor")];
+        let phrases = names
+            .into_iter()
+            .zip(phrases)
+            .map(|((name, heading), phrase)| {
+                let phrase = phrase.words();
+                let half = phrase.len() / 2;
+                let questions = [0, half].into_iter().zip(&mut picks).map(|(start, pick)| {
+                    let at = start + pick % half;
+                    let field = format!("{name}-{}", at + 1);
+                    let answer = answers
+                        .and_then(|all| all.get(&field))
+                        .map(|text| text.trim().to_lowercase())
+                        .unwrap_or_default();
+                    Question {
+                        number: at + 1,
+                        is_wrong: answers.is_some() && answer != phrase[at],
+                        field,
+                        answer,
+                    }
+                });
+                (words.t(heading), questions.collect())
             });
-            (words.t(heading), questions.collect())
-        });
         Self {
             words,
             assets: assets::folder(),
             account,
             urls: ("/made", "/words"),
-            phrases,
+            phrases: phrases.collect(),
         }
     }
 

@@ -56,7 +56,8 @@ fn page(request: &PageRequest, phrases: Option<&Phrases>, error: Option<String>)
     )?;
     html(&Page {
         shell,
-        phrases: phrases.map(|both| both.each_ref().map(Mnemonic::words)),
+        phrases: phrases
+            .map(|all| [0, 1].map(|index| all.get(index).map(Mnemonic::words).unwrap_or_default())),
         error,
     })
 }
@@ -101,7 +102,7 @@ async fn check(request: PageRequest, Form(answers): Form<Fields>) -> Response {
                 return Ok(go("/phrases"));
             };
             let answers = Some(&answers).filter(|all| !all.is_empty());
-            let mut check = Check::new(request.own(), phrases.each_ref(), request.words, answers);
+            let mut check = Check::new(request.own(), phrases, request.words, answers);
             check.urls = ("/phrases/check", "/phrases");
             if answers.is_none() {
                 return html(&check);

@@ -78,13 +78,13 @@ pub(super) fn append(
         home.store()
             .write(|writer| writer.put_setting(LINEAGE, &lineage))?;
     }
-    // A stolen recovery phrase must lead neither to the successor phrase nor to guesses of the password.
+    // A stolen recovery phrase must not lead to guesses of the password. Whoever opens this has that phrase.
     let sources = Sources::collect(
         home,
         home.path(),
         media,
         &[
-            &phrases::setting(home.account()?),
+            &phrases::recovery_setting(home.account()?),
             "account.json",
             "storage.json",
         ],

@@ -14,6 +14,7 @@ use super::{
 };
 use crate::{
     account::encryption,
+    account::phrases,
     home::{
         Home,
         disk::{self, Space},
@@ -57,9 +58,10 @@ impl Sources {
         // The lock guards against a backup that begins meanwhile. A file system without locks can still be backed up.
         let _lock = File::create(scratch.path().join(LOCK)).inspect(|file| drop(file.lock()));
         let copy = scratch.path().join("store.db");
-        let kept =
-            home.store()
-                .snapshot_without(&copy, media, &[&EXCLUDED_SETTINGS, without].concat())?;
+        // Whoever opens a backup must not get the successor phrase, which is the account's rescue.
+        let phrases = phrases::setting(home.account()?);
+        let excluded = [&EXCLUDED_SETTINGS[..], &[&*phrases], without].concat();
+        let kept = home.store().snapshot_without(&copy, media, &excluded)?;
         let database = File::open(&copy).map_err(BackupError::file("open", &copy))?;
         let mut files = vec![(entry("store.db", size(&copy)?), copy)];
         for name in KEYS {

@@ -27,8 +27,9 @@ pub(super) struct Answer<'a> {
     pending: bool,
     /// The recovery phrase.
     recovery: &'a str,
-    /// The successor phrase.
-    successor: &'a str,
+    /// The successor phrase. A backup does not have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    successor: Option<&'a str>,
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -40,7 +41,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             .phrases()
             .pending(&node.access().unlock(&password, Channel::Loopback)?)?;
     }
-    let Some([own, successor]) = phrases.map(|both| both.map(|one| one.phrase())) else {
+    let mut phrases = phrases.iter().flatten().map(|one| one.phrase());
+    let (Some(own), successor) = (phrases.next(), phrases.next()) else {
         context.output.answer(
             &PhraseStatus { pending: false },
             "your phrases were shown before, and are not stored on this computer",
@@ -49,18 +51,22 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let next = match arguments.written {
         true => "They will not be shown again.",
+        false if successor.is_none() => "Write it down, then run `ourspace phrases --written`.",
         false => "Write both down, keep them apart, then run `ourspace phrases --written`.",
     };
     let value = Answer {
         pending: !arguments.written,
         recovery: &own,
-        successor: &successor,
+        successor: successor.as_ref().map(|phrase| phrase.as_str()),
     };
     context.output.answer(
         &value,
         format!(
             "Recovery phrase:  {}\nSuccessor phrase: {}\n{next}",
-            *own, *successor
+            *own,
+            value
+                .successor
+                .unwrap_or("not in the backup that this was restored from")
         ),
     )?;
     if arguments.written {
