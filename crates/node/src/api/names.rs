@@ -8,9 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::target::{FollowTarget, Who};
-use crate::handle::offload::offload;
 use crate::{
-    handle::{Names, snapshot::Snapshot},
+    handle::{Names, offload::offload, snapshot::Snapshot},
     home::HomeError,
     payments::{
         chains::{self, ChainsError},
@@ -110,6 +109,16 @@ impl Names<'_> {
         }
         let found = check::resolve(self.0.online_async()?, &name, Lookup::default());
         found.await.map(drop)
+    }
+
+    /// Checks the names of an account that the user has opened, unless that was done today.
+    pub async fn verify(self, account: Account) -> Result<(), LookupError> {
+        offload!(self.0, [], |node| node.names().verify(account));
+        let online = self.0.online_async()?;
+        if check::verify_claims(online, account, check::Occasion::Opened).await? {
+            self.0.refresh_clients();
+        }
+        Ok(())
     }
 
     /// The host of the endpoint that resolves ENS names.
@@ -237,7 +246,7 @@ impl Snapshot<'_> {
         account: Account,
         profile: &Profile,
     ) -> Result<Option<Name>, ReadError> {
-        Ok(cache::verified(&self.reader, account, profile, self.now)?)
+        Ok(cache::verified(&self.reader, account, profile)?)
     }
 
     /// The verified name in an account's stored profile.

@@ -1,4 +1,4 @@
-//! Verifies the names that profiles claim.
+//! Verifies the user's names, and those of accounts that they have just followed.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -15,7 +15,7 @@ use crate::{
     sync::network::NodeEvent,
 };
 
-/// How often the claims of all follows are looked at. Each name has its own time for a lookup.
+/// How often all claims are looked at. Each name has its own time for a lookup.
 const NAME_INTERVAL: Duration = Duration::from_secs(3_600);
 /// The pause after missed events, before all names are checked.
 const LAG_PAUSE: Duration = Duration::from_secs(10);
@@ -52,7 +52,9 @@ impl Node {
         accounts: Option<BTreeSet<Account>>,
     ) -> Result<(), LookupError> {
         for account in accounts.map_or_else(|| self.claimants(), Ok)? {
-            if check::verify_claims(self.online_async()?, account).await? {
+            if check::verify_claims(self.online_async()?, account, check::Occasion::Background)
+                .await?
+            {
                 self.refresh_clients();
             }
         }

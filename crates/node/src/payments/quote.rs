@@ -18,6 +18,7 @@ use super::{
         Asset, NO_ESTIMATE, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan,
         TipStatus,
     },
+    names::check::{Occasion, verify_claims},
     networks, track,
 };
 use crate::{
@@ -212,11 +213,14 @@ async fn recipient_of(
             (account, Some(name.clone()), risk)
         }
     };
+    if let Err(error) = Box::pin(verify_claims(online, account, Occasion::Opened)).await {
+        tracing::debug!(%error, "could not check the names of a payment's recipient");
+    }
     let reader = online.home.store().read()?;
     let profile = reader.feed(account)?.profile().map_err(ReadError::from)?;
     let recipient = Recipient {
         account,
-        name: typed.or(cache::verified(&reader, account, &profile, online.now)?),
+        name: typed.or(cache::verified(&reader, account, &profile)?),
         display_name: read::name(&reader, account)?,
     };
     Ok((recipient, risk))

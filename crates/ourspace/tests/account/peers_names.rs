@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use crate::{
     chain::{Chain, STRANGER, account, list, pay, text},
     nodes::{Node, until},
+    owner::set_clock,
     schema,
     served::{Guest, Program},
     support::Shell,
@@ -121,7 +122,7 @@ fn a_name_works_wherever_an_address_does() {
     );
 }
 
-/// Makes a stored name's daily check due.
+/// Makes a stored name's next check due.
 fn make_due(shell: &Shell, name: &str) {
     let store = ourspace_store::Store::open(&shell.home()).unwrap();
     let key = format!("name/{name}");
@@ -406,8 +407,13 @@ mod slow {
         bea.stop();
         dns.replace(&[txt("william.example", STRANGER)]).unwrap();
         make_due(&bea.shell, "william.example");
+        set_clock(&mut bea.shell, "+3600");
         bea.start();
-        until("the daily check", || timeline(&bea).contains(&ada.account));
+        // No request in the background names a follow.
+        std::thread::sleep(Duration::from_secs(5));
+        assert!(timeline(&bea).contains("@william.example"));
+        Guest::enter(&bea.app).visit(&format!("/at/{}", ada.account));
+        until("the check", || timeline(&bea).contains(&ada.account));
         assert!(
             bea.shell
                 .run(&["follows"])

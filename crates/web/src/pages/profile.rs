@@ -8,6 +8,7 @@ use ourspace_node::{
     api::{AccountQuery, Follow, Subject, Who},
     sync::addresses::{FeedAddress, Network},
 };
+use ourspace_platform::task::offload;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -238,7 +239,14 @@ pub(super) async fn profile(
     Query(params): Query<Params>,
 ) -> PageResult {
     match text.parse().map_err(|_| PageError::absent())? {
-        Who::Account(account) => show(&request, account, &params),
+        Who::Account(account) => {
+            if request.visits {
+                // The page does not wait for a lookup, and refreshes after one.
+                let node = request.node().clone();
+                drop(offload(async move { node.names().verify(account).await }));
+            }
+            show(&request, account, &params)
+        }
         name => {
             request.node().names().prefetch(&text).await?;
             Ok(go(&format!(

@@ -40,7 +40,7 @@ pub(super) struct Target {
 }
 
 impl Entry {
-    /// The account that the name points to, if that is recent enough to show.
+    /// The account that the name points to, if that is recent enough to act on.
     pub(crate) fn account(&self, now: Millis) -> Option<Account> {
         let recent = |target: &Target| now < target.seen.saturating_add(GRACE);
         self.target.filter(recent).map(|target| target.account)
@@ -121,15 +121,15 @@ pub(crate) fn is_claimed(
     Ok(claims(&reader.feed(account)?.profile()?).any(|claim| claim == *name))
 }
 
-/// The first of a profile's names that points back to its account.
+/// The first of a profile's names that pointed back to its account when it was last checked.
 pub(crate) fn verified(
     reader: &Reader<'_>,
     account: Account,
     profile: &Profile,
-    now: Millis,
 ) -> Result<Option<Name>, StoreError> {
     for name in claims(profile) {
-        if get(reader, &name)?.is_some_and(|entry| entry.account(now) == Some(account)) {
+        let target = get(reader, &name)?.and_then(|entry| entry.target);
+        if target.is_some_and(|target| target.account == account) {
             return Ok(Some(name));
         }
     }

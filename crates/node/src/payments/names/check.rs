@@ -15,6 +15,9 @@ const RECHECK: Millis = 24 * HOUR;
 /// The same for a name that does not, because its record may just not have spread yet.
 const RETRY: Millis = HOUR;
 
+/// How long after a follow the arrival of its profile still counts as part of it.
+const NEW_FOLLOW: Millis = HOUR / 4;
+
 /// The outcome of asking all sources.
 struct Resolved {
     steps: Vec<Step>,
@@ -46,7 +49,7 @@ async fn look_up(
                         seen,
                     })
                 }
-                Err(LookupError::Unreachable(..)) => {}
+                Err(LookupError::Unreachable(..)) if entry.account(seen).is_some() => {}
                 Err(_) => entry.target = None,
             }
         })?;
@@ -122,29 +125,43 @@ pub(crate) async fn check(
     })
 }
 
+/// Why an account's names are checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    /// Only the user's own names are looked up then, and those of an account that they have just followed.
+    Background,
+    /// The user has opened the account, or is about to pay it.
+    Opened,
+}
+
 /// Looks up those names of the user or a followed account that are due. True if one was.
 ///
-/// A lookup tells the name's owner that someone is interested, and ENS needs an RPC endpoint. So
+/// A lookup tells the resolver and the name's owner that someone is interested, and ENS needs an RPC endpoint. So
 /// for quiet follows, and for ENS before the first use of payments, only names that the user has
 /// looked up are checked.
 pub(crate) async fn verify_claims(
     online: Online<'_>,
     account: Account,
+    occasion: Occasion,
 ) -> Result<bool, LookupError> {
     let reader = online.home.store().read()?;
     let profile = reader.feed(account)?.profile();
     let profile = profile.map_err(|error| LookupError::Read(error.into()))?;
-    let is_public = match reader.follow(account)? {
-        Some(follow) => !follow.quiet,
-        None if account == online.home.account()? => true,
+    let (is_public, is_new) = match reader.follow(account)? {
+        Some(follow) => (
+            !follow.quiet,
+            follow.since.abs_diff(online.now) < NEW_FOLLOW,
+        ),
+        None if account == online.home.account()? => (true, true),
         None => return Ok(false),
     };
+    let may_ask = is_new || occasion == Occasion::Opened;
     let mut names = Vec::new();
     for name in cache::claims(&profile) {
         let allowed = is_public && (!name.is_ens() || chains::in_use(&reader)?);
         let entry = cache::get(&reader, &name)?;
         let due = entry.map_or(allowed, |entry| entry.next_check <= online.now);
-        names.push((name, due));
+        names.push((name, due && may_ask));
     }
     drop(reader);
     for (name, due) in &names {
