@@ -1,6 +1,9 @@
 //! Notices between real nodes.
 
-use crate::nodes::{Node, until};
+use crate::{
+    nodes::{Node, until},
+    support::Shell,
+};
 
 /// Returns an author who posted a question, a follower that mirrors it, and the post's URI.
 fn asked() -> (Node, Node, String) {
@@ -104,4 +107,19 @@ mod slow {
         stranger.kill();
         both("both", &["I doubt it", "and yet"]);
     }
+}
+
+#[test]
+fn a_reply_reaches_an_author_who_does_not_follow_back_or_is_refused() {
+    let [ada, bea] = [(); 2].map(|()| Node::in_process(Shell::new()));
+    let id = &ada.post(&["Thoughts?"]);
+    bea.follow(&ada.account, &ada);
+    bea.wait_for_feed(&ada);
+    let [long, longest] = [17_000, 14_800].map(|size| "x".repeat(size));
+    let refused = bea.shell.run(&["reply", id, &long]);
+    assert!(refused.refused(1).contains("too long to reach the author"));
+    let reply = bea.post(&["--reply-to", id, &longest]);
+    until("the reply", || ada.answers(id) == [&*longest]);
+    let refused = bea.shell.run(&["edit", &reply, &long]);
+    assert!(refused.refused(1).contains("too long to reach the author"));
 }

@@ -1,9 +1,10 @@
 //! Normalizes and validates user input for a feed.
 
 use ourspace_protocol::{
+    account::Account,
     feed::{
         clean,
-        model::{Item, Kind},
+        model::{Item, Kind, Target, canonical},
     },
     limits,
     time::{MAX_MILLIS, Millis, rfc3339},
@@ -11,6 +12,9 @@ use ourspace_protocol::{
 use ourspace_text::short_text;
 
 use crate::publishing::publish::PublishError;
+
+/// The rest of a delta is for its frame and the author's name.
+const RESPONSE_BYTES: usize = limits::DELTA_BYTES - 1_384;
 
 /// Normalizes Markdown, and checks its size.
 pub(super) fn text(text: &str) -> Result<String, PublishError> {
@@ -96,6 +100,21 @@ pub(super) fn content(item: &Item) -> Result<(), PublishError> {
             limits::ATTACHMENTS
         ))),
         _ => Ok(()),
+    }
+}
+
+/// Checks that a public reply or quote fits in a notice, which is how it reaches an author who does not follow back.
+pub(super) fn notice(own: Account, item: &Item) -> Result<(), PublishError> {
+    let about = item.about.iter();
+    let mut targets = about.flat_map(|about| [Some(&about.target), about.thread.as_ref()]);
+    let is_foreign = |one| matches!(one, Some(&Target::Item(account, _)) if account != own);
+    let size = canonical(item).len();
+    match size > RESPONSE_BYTES && targets.any(is_foreign) {
+        true => Err(PublishError::refused(format!(
+            "this is too long to reach the author ({size} bytes with its metadata, limit {RESPONSE_BYTES}); \
+             split it, or publish it as a post and reply with its link"
+        ))),
+        false => Ok(()),
     }
 }
 

@@ -67,6 +67,7 @@ pub(crate) fn post_then(
     let key = draft.key;
     let thread = thread(home, account, &draft.relation)?;
     let mut item = new_item(now, draft, thread)?;
+    fit::notice(account, &item)?;
     home.store().write(|writer| {
         let known = published_in(writer, key)?;
         let mut id = item.id;
