@@ -254,9 +254,9 @@ impl Operator<'_> {
     pub fn remove_file(self, url: &str) -> Result<()> {
         self.0.require_mirror(true)?;
         let reader = self.0.home().store().read()?;
-        let community = takedown::community_at(&reader, url)?.filter(|(_, path)| path.is_empty());
+        let community = takedown::community_at(&reader, url)?;
         let files = match &community {
-            Some((row, _)) => vec![communities::cid_of(row.id)],
+            Some(row) => vec![communities::cid_of(row.id)],
             None => takedown::files_at(&reader, &self.0.complete_url(url)?)?,
         };
         drop(reader);
@@ -266,7 +266,7 @@ impl Operator<'_> {
                 .into_iter()
                 .try_for_each(|cid| node.moderation().block(Purge::Cid(cid)))
                 .map_err(|error| HostError::Other(error.to_string()))?;
-            let evict = |(row, _)| {
+            let evict = |row| {
                 node.home()
                     .store()
                     .write(|writer| communities::evict(writer, &row))

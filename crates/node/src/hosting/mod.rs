@@ -36,3 +36,5 @@ pub use view::{
 pub use view::{
     BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, MirrorOffer, PageReport,
 };
+
+pub use self::server::takedown::is_community;

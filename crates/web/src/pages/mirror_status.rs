@@ -40,6 +40,8 @@ struct Controls {
     /// The groups to which the operator can invite a visitor; `None` on the mirror, which has no account.
     groups: Option<Vec<ChatView>>,
     created: Option<Created>,
+    /// A removal to confirm: the key of the question, and the URL.
+    removal: Option<(&'static str, String)>,
 }
 
 #[derive(Template)]
@@ -116,6 +118,8 @@ pub(super) struct Change {
     quota: Option<u32>,
     allowance: Option<u8>,
     total: Option<u32>,
+    /// Sent once the operator has confirmed a removal.
+    sure: Option<String>,
     /// The URL of a file to remove.
     url: Option<String>,
     /// A report's ID, or all reports.
@@ -191,6 +195,13 @@ impl Change {
     }
 }
 
+fn removal_question(url: &str) -> &'static str {
+    match ourspace_node::hosting::is_community(url) {
+        true => "host-remove-community-sure",
+        false => "host-remove-file-sure",
+    }
+}
+
 fn path(request: &PageRequest) -> &'static str {
     match request.home().is_mirror_only() {
         Ok(true) => "/",
@@ -199,14 +210,21 @@ fn path(request: &PageRequest) -> &'static str {
 }
 
 pub(super) async fn page(request: PageRequest) -> Response {
+    show(request, None).await
+}
+
+async fn show(request: PageRequest, removal: Option<String>) -> Response {
     let status = request.offload(|node| async move { Box::pin(node.operator()?.status()).await });
     let status = status.await;
     request
-        .answer(|request| render(request, status?, None))
+        .answer(|request| render(request, status?, None, removal))
         .await
 }
 
 pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
+    if form.url.is_some() && form.sure.is_none() {
+        return show(request, form.url).await;
+    }
     let result = request.offload(|node| async move {
         Box::pin(form.apply(&node))
             .await
@@ -220,7 +238,12 @@ pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Re
         .answer(|request| match result? {
             Some((pairing, status)) => {
                 let text = Explain(request.words).host_pairing(&pairing);
-                render(request, status, Some(("host-code", text, pairing.code)))
+                render(
+                    request,
+                    status,
+                    Some(("host-code", text, pairing.code)),
+                    None,
+                )
             }
             None => Ok(go(path(request))),
         })
@@ -258,10 +281,16 @@ pub(super) fn token(request: &PageRequest, Form(form): Form<TokenForm>) -> PageR
         request,
         status.ok_or_else(PageError::absent)?,
         Some(created),
+        None,
     )
 }
 
-fn render(request: &PageRequest, mirror: MirrorStatus, created: Option<Created>) -> PageResult {
+fn render(
+    request: &PageRequest,
+    mirror: MirrorStatus,
+    created: Option<Created>,
+    removal: Option<String>,
+) -> PageResult {
     let words = request.words;
     let daemon = request.node().daemon();
     let explain = Explain(words);
@@ -273,6 +302,7 @@ fn render(request: &PageRequest, mirror: MirrorStatus, created: Option<Created>)
         mirror,
         groups: None,
         created,
+        removal: removal.map(|url| (removal_question(&url), url)),
     };
     if crate::ON_DESKTOP && controls.path == "/" {
         controls.findings.extend(explain.services(&daemon.health()));

@@ -1,35 +1,78 @@
 //! Finds the files that an operator wants to remove.
 
+use ourspace_e2ee::{group::GroupId, post::PostId};
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
     feed::{check::forms::media_cid, model::Attachment, state::FeedState as _},
     link::unwrap_url,
 };
-use ourspace_store::{CommunityRow, Reader};
+use ourspace_store::{CommunityRow, Reader, Selection};
 
 use crate::{communities::membership::id_of, hosting::handles, reading::read::ReadError};
 
-/// The community of a page's URL or with an ID, and the rest of the URL.
-pub(crate) fn community_at<'u>(
-    reader: &Reader<'_>,
-    url: &'u str,
-) -> Result<Option<(CommunityRow, &'u str)>, ReadError> {
-    let url = url.trim().split(['#', '?']).next().unwrap_or_default();
+/// What a URL or an ID names in a community.
+enum Part<'u> {
+    Whole,
+    /// The post with this ID, as in the links of its feed.
+    Post(&'u str),
+    File(&'u str),
+}
+
+/// Splits the URL of a community's page, or its ID.
+fn parse(url: &str) -> Option<(GroupId, Part<'_>)> {
+    let (url, fragment) = url.trim().split_once('#').unwrap_or((url.trim(), ""));
+    let url = url.split('?').next()?;
     let rest = url.split_once("/c/").map_or(url, |(_, rest)| rest);
     let (id, path) = rest.split_once('/').unwrap_or((rest, ""));
-    let Some(id) = id.parse().ok().and_then(|id| id_of(id).ok()) else {
-        return Ok(None);
+    let part = match (path, fragment) {
+        ("", "") => Part::Whole,
+        ("", post) => Part::Post(post),
+        (path, _) => Part::File(path),
     };
-    Ok(reader.private()?.community(id)?.map(|row| (row, path)))
+    Some((id_of(id.parse().ok()?).ok()?, part))
+}
+
+/// Whether a URL or an ID names a whole community.
+#[must_use]
+pub fn is_community(url: &str) -> bool {
+    matches!(parse(url), Some((_, Part::Whole)))
+}
+
+/// The stored community that a URL or an ID names as a whole.
+pub(crate) fn community_at(
+    reader: &Reader<'_>,
+    url: &str,
+) -> Result<Option<CommunityRow>, ReadError> {
+    match parse(url) {
+        Some((id, Part::Whole)) => Ok(reader.private()?.community(id)?),
+        _ => Ok(None),
+    }
+}
+
+fn files_in(reader: &Reader<'_>, id: GroupId, part: &Part<'_>) -> Result<Vec<Cid>, ReadError> {
+    let private = reader.private()?;
+    Ok(match (part, private.community(id)?) {
+        (Part::File(path), Some(_)) => {
+            Vec::from_iter(media_cid(path).and_then(|cid| cid.parse().ok()))
+        }
+        (Part::Post(post), Some(row)) => {
+            let all = private.community_entries(&row, &Selection::Posts, usize::MAX)?;
+            let is_meant = |(_, id): PostId| id.to_string().eq_ignore_ascii_case(post);
+            let versions = all
+                .into_iter()
+                .filter(|one| one.entry.post().is_some_and(is_meant));
+            let headers = versions.filter_map(|one| one.entry.content.body.header());
+            headers.flat_map(|header| header.files).collect()
+        }
+        _ => Vec::new(),
+    })
 }
 
 /// The file at a URL in all its sizes, or the files of the post there. Of a community's file, only that size.
 pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadError> {
-    if let Some((_, path)) = community_at(reader, url)? {
-        return Ok(Vec::from_iter(
-            media_cid(path).and_then(|cid| cid.parse().ok()),
-        ));
+    if let Some((id, part)) = parse(url) {
+        return files_in(reader, id, &part);
     }
     let linked = unwrap_url(url)
         .rsplit('/')
