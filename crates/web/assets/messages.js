@@ -58,6 +58,13 @@ function setContext(next) {
   input.focus();
 }
 
+/** The text of a message that has disappeared or was deleted must not stay in the composer. */
+function forgetGoneMessage() {
+  if (!context?.text || document.getElementById(`m-${context.id}`)) return;
+  if (context.action === "edit") setContext();
+  else find("#context span").textContent = context.text = "";
+}
+
 /** @param {HTMLButtonElement} button */
 function unstage(button) {
   URL.revokeObjectURL(button.parentElement?.querySelector("[src]")?.getAttribute("src") ?? "");
@@ -242,6 +249,7 @@ document.querySelector("#explained")?.addEventListener("submit", async (event) =
   if (await post("/../explained", {})) find("#explained").remove();
 });
 
+new MutationObserver(forgetGoneMessage).observe(find(".chat"), { childList: true, subtree: true });
 if (savedQuote()) setContext(savedQuote());
 enableSwitching(
   async () => {

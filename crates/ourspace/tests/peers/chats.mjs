@@ -87,7 +87,11 @@ await bea.locator("#message").evaluate(
 await write(bea, "Wrong chat");
 await ada.waitForFunction(() => document.querySelector(".files img")?.naturalWidth > 0);
 await bubble(ada, "Wrong chat").waitFor();
+await act(ada, "Wrong chat", "Reply");
+assert.match(await ada.textContent("#context span"), /Wrong chat/);
 await act(bea, "Wrong chat", "Delete for everyone");
+await ada.waitForFunction(() => !document.querySelector("#context").textContent.includes("Wrong chat"));
+await ada.click("#context button");
 await bubble(ada, "Wrong chat").waitFor({ state: "detached" });
 await ada.locator(".files img").waitFor({ state: "detached" });
 
