@@ -16,6 +16,7 @@
 //! | [`people`] | friends, contact discovery, previews, starter packs, moderation and custom feeds |
 //! | [`messages`] | direct messages, group chats and calls |
 //! | [`communities`] | the entries of communities, their moderation, and serving them |
+//! | `waiting` | the queue of what waits until this device has heard from a source |
 //! | [`account`] | creating the account, its phrases and devices, browser logins and apps |
 //! | [`hosting`] | always-on mirrors and phone alerts |
 //! | [`recovery`] | status, backups, repair, guardians and moves |
@@ -51,5 +52,6 @@ pub mod reading;
 pub mod recovery;
 pub mod sync;
 mod upgrade;
+mod waiting;
 
 pub use home::{Home, HomeError};

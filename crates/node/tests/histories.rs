@@ -93,7 +93,7 @@ fn open(around: &Arc<Surroundings>, make: impl FnOnce(&std::path::Path)) -> User
     make(&folder.path().join("home"));
     let home = Arc::new(Home::open(&folder.path().join("home")).unwrap());
     User {
-        node: Node::new(home, around.clone()).unwrap(),
+        node: Node::new(home, around.clone()).unwrap().anyway(true),
         folder,
     }
 }
@@ -362,7 +362,9 @@ impl World {
         let mut friends = Vec::new();
         for (User { node, folder }, _) in self.friends {
             let friend = User {
-                node: Node::new(Arc::clone(node.home()), self.around.clone()).unwrap(),
+                node: Node::new(Arc::clone(node.home()), self.around.clone())
+                    .unwrap()
+                    .anyway(true),
                 folder,
             };
             friend.sync_account().unwrap();

@@ -3,14 +3,15 @@
 use std::time::Duration;
 
 use anyhow::bail;
-use ourspace_node::hosting::HostCall;
+use futures::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
+use ourspace_node::hosting::{HostCall, MirrorAddress};
 use ourspace_p2p::Node;
 use ourspace_protocol::{
-    host::{Response, call::Reply},
+    host::{Blob, Response, call::Reply},
     seams::Mailer as _,
 };
 use serde_json::{Value, json};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::error::Result;
 
@@ -38,12 +39,17 @@ pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
             mirror,
             request,
             timeout: limit,
-        } => {
-            let sent =
-                node.request_hosting(&mirror.peer, mirror.trusted, mirror.reported, request.0);
-            let bytes = timeout(limit, sent).await.ok().flatten();
-            json!(bytes.and_then(|bytes| serde_json::from_slice::<Reply>(&bytes).ok()))
-        }
+        } => json!(
+            timeout(limit, call_peer(node, mirror, request))
+                .await
+                .ok()
+                .flatten()
+        ),
+        HostCall::CallHolders {
+            holders,
+            request,
+            timeout: limit,
+        } => json!(call_holders(node, holders, &request, limit).await),
         HostCall::Offer(peer, accounts) => json!(node.offer_feeds(&peer, accounts).await),
         HostCall::Providers(account) => {
             node.seek_members(account).await;
@@ -53,4 +59,33 @@ pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
         }
         _ => bail!("unknown request"),
     })
+}
+
+async fn call_peer(node: &Node, peer: MirrorAddress, request: Blob) -> Option<Reply> {
+    let sent = node.request_hosting(&peer.peer, peer.trusted, peer.reported, request.0);
+    serde_json::from_slice(&sent.await?).ok()
+}
+
+async fn call_holders(
+    node: &Node,
+    holders: Vec<(MirrorAddress, Duration)>,
+    request: &Blob,
+    limit: Duration,
+) -> Vec<Option<Reply>> {
+    let start = Instant::now();
+    let mut patience = Vec::from_iter(holders.iter().map(|(_, time)| *time));
+    let mut replies = Vec::from_iter(holders.iter().map(|_| None));
+    let calls = holders.into_iter().enumerate().map(|(index, (peer, _))| {
+        call_peer(node, peer, request.clone()).map(move |reply| (index, reply))
+    });
+    let mut calls = FuturesUnordered::from_iter(calls);
+    let mut deadline = start + limit;
+    while let Ok(Some((index, reply))) = timeout_at(deadline, calls.next()).await {
+        (patience[index], replies[index]) = (Duration::ZERO, reply);
+        let has_it = |one: &_| matches!(one, Some(Reply::Community(it)) if it.summary.sum != 0);
+        if replies.iter().any(has_it) {
+            deadline = start + patience.iter().copied().max().unwrap_or_default();
+        }
+    }
+    replies
 }

@@ -70,7 +70,7 @@ fn publish(node: &Node) -> Result<ItemId> {
         ..Draft::default()
     };
     let composer = node.composer(Some("friends"), Relation::Post, node.now())?;
-    Ok(composer.publish(draft)?.id)
+    anyhow::Context::context(composer.publish(draft)?.id(), "the post has no ID")
 }
 
 /// The size of each carrier in the feed's JSON.

@@ -112,9 +112,6 @@ fn create(call: &Call) -> Result {
         Some(id) => id,
         None => {
             let mut composer = composer(call, visibility)?;
-            if let Some(warning) = composer.catch_up()? {
-                tracing::warn!("{warning}");
-            }
             let uploads = media::attached(call)?;
             let mut attachments = Vec::new();
             for upload in &uploads {
@@ -129,7 +126,7 @@ fn create(call: &Call) -> Result {
                 ..Labels::default()
             };
             composer.use_plain_text();
-            let posted = composer.publish(Draft {
+            let sent = composer.publish(Draft {
                 text: call.status_text().unwrap_or_default().trim().to_owned(),
                 labels,
                 attachments,
@@ -137,9 +134,19 @@ fn create(call: &Call) -> Result {
                 ..Draft::default()
             })?;
             lock(&call.uploads).remove(&uploads);
-            posted.id
+            sent.id().ok_or_else(Error::not_found)?
         }
     };
+    if let Some(mut item) = call.node.held().post(id).map_err(Error::refused)? {
+        // An error would make the app offer to send it again.
+        item.text.insert_str(0, "⏳ Waiting to be sent\n\n");
+        return call.show(|view| {
+            Ok(entities::Status {
+                visibility: Visibility::Private,
+                ..view.post(call.node.account(), &item)?
+            })
+        });
+    }
     call.show_found(|view| view.stored(view.snapshot.author_of(id)?, id))
 }
 
@@ -193,13 +200,11 @@ fn edit(call: &Call) -> Result {
     match status {
         Status::Post(_, item) => {
             let (_, syntax) = editable(polls::question(&item));
-            call.node.edit(
-                item.id,
-                Edit {
-                    syntax,
-                    ..changes(call, &item)
-                },
-            )?;
+            let edit = Edit {
+                syntax,
+                ..changes(call, &item)
+            };
+            statuses::done(call.node.edit(item.id, edit)?)?;
         }
         Status::Message(_, message) => {
             direct::change(call, &message, MessageChange::Edit(direct::text(call)))?

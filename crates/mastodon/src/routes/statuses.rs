@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use ourspace_node::api::{MessageChange, Muted, Reaction};
+use ourspace_node::api::{MessageChange, Muted, Reaction, Sent};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, Kind, Target},
@@ -154,9 +154,20 @@ fn change(call: &Call, action: impl FnOnce(PostId) -> Result<()>) -> Result {
     call.show_found(|view| view.stored(account, item.id))
 }
 
+/// Tells the user of an edit, a like or a vote that waits, since the status does not show it yet.
+pub(super) fn done<T>(sent: Sent<T>) -> Result<()> {
+    match sent {
+        Sent::Done(_) => Ok(()),
+        Sent::Waiting(item) => Err(Error::refused(format!(
+            "Saved, and waiting to be sent: {}",
+            item.waiting.unwrap_or_default()
+        ))),
+    }
+}
+
 fn react(call: &Call, reaction: Reaction, post: PostId) -> Result<()> {
     match call.is_on() {
-        true => Ok(call.node.react(reaction, Target::Item(post.0, post.1))?),
+        true => done(call.node.react(reaction, Target::Item(post.0, post.1))?),
         false => Ok(call.node.undo_reaction(reaction, post)?),
     }
 }
@@ -217,9 +228,9 @@ fn vote(call: &Call) -> Result {
     let choice = call
         .number::<u16>("choices")?
         .filter(|_| call.params.all("choices").len() == 1);
-    call.node.vote(
+    done(call.node.vote(
         (account, item.id),
         usize::from(choice.ok_or_else(|| Error::refused("Choose exactly one option"))?) + 1,
-    )?;
+    )?)?;
     poll(call)
 }

@@ -12,7 +12,7 @@ use crate::{
     home::{
         DAMAGED, Home,
         catch_up::{CatchUp, Reason},
-        held::{FAILED_DRAFTS, waiting_posts},
+        held::FAILED_DRAFTS,
     },
     identity::{
         IdentityError, RENEW_AHEAD, device_key_of,
@@ -89,7 +89,7 @@ pub enum AccountProblem {
     ContactMoved,
     /// A revocation has removed posts from the feed, which are saved in a folder.
     OrphanedPosts,
-    /// A post for friends waits until this device has heard from a mirror or another device.
+    /// A post, a change or a ban waits until this device has heard from a source, or could not be sent.
     WaitingPosts,
     /// Messages for the device that a restore has replaced arrive when their senders are next online.
     WaitingMessages,
@@ -190,6 +190,7 @@ fn of_saved_data(
         && !vault::is_off(private)?
         && private.vault_secret()?.is_some_and(|(old, _)| old < epoch);
     let has_unconfirmed = roster::unconfirmed(private, own)? > 0;
+    let queue = crate::waiting::all(private)?;
     Ok(applying([
         (AccountProblem::CopyInUse, state.has_rival(now)?),
         (AccountProblem::VaultLocked, is_vault_locked),
@@ -201,9 +202,13 @@ fn of_saved_data(
         ),
         (
             AccountProblem::WaitingPosts,
-            !waiting_posts(private)?.is_empty(),
+            (queue.iter()).any(|one| !one.is_held || one.problem.is_some()),
         ),
-        (AccountProblem::HeldItems, !held::all(private)?.is_empty()),
+        (
+            AccountProblem::HeldItems,
+            !held::all(private)?.is_empty()
+                || (queue.iter()).any(|one| one.is_held && one.problem.is_none()),
+        ),
         (
             AccountProblem::Damaged,
             private.setting::<bool>(DAMAGED)?.is_some(),

@@ -73,10 +73,7 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
             "some items were waiting to be sent when this data directory was saved, and you may have \
              canceled them since; review them with `ourspace held`"
         }
-        AccountProblem::WaitingPosts => {
-            "a friends-only post waits until this device has heard from your mirror or another of your \
-             devices; to send it anyway, see `ourspace held`"
-        }
+        AccountProblem::WaitingPosts => "something is waiting to be sent; see `ourspace held`",
         AccountProblem::Damaged => {
             "the last backup found damaged data, which it may contain too; run `ourspace repair`, then back up again"
         }

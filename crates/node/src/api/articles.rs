@@ -7,7 +7,7 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
 };
 
-use super::{Snapshot, Wake};
+use super::{Sent, Snapshot, Wake};
 use crate::{
     blog::articles::{
         ArticleDraft, ArticleError, ArticleFile, Content, Destination, Outcome, drafts,
@@ -30,10 +30,28 @@ impl<'n> Articles<'n> {
         seen: Option<Millis>,
         content: Content,
     ) -> Result<ArticleDraft> {
-        self.0
-            .home()
-            .store()
-            .write(|writer| drafts::save(writer, self.0.account(), self.0.now(), id, seen, content))
+        self.0.home().store().write(|writer| {
+            let id = drafts::save(writer, self.0.account(), self.0.now(), id, seen, content)?.id;
+            drafts::update(writer, id, |draft| draft.scheduled_version = None)
+        })
+    }
+
+    /// The same for changes that the author has not confirmed. What is scheduled stays as it is.
+    pub fn autosave_draft(
+        self,
+        id: Option<ItemId>,
+        seen: Option<Millis>,
+        content: Content,
+    ) -> Result<ArticleDraft> {
+        self.0.home().store().write(|writer| {
+            let old = id.map_or(Ok(None), |id| drafts::get(writer.private(), id))?;
+            let new = drafts::save(writer, self.0.account(), self.0.now(), id, seen, content)?;
+            let old = old.filter(|old| old.id == new.id && old.publish_at.is_some());
+            let version = old.map(|old| old.scheduled_version.unwrap_or(Box::new(old.content)));
+            drafts::update(writer, new.id, |draft| {
+                draft.scheduled_version = version.filter(|version| **version != draft.content);
+            })
+        })
     }
 
     /// Adds an image to a draft, and returns the name by which the text or the cover refers to it.
@@ -62,38 +80,34 @@ impl<'n> Articles<'n> {
                 return Err(ArticleError::Past);
             }
             if self.0.snapshot()?.draft(id)?.post.is_none() {
-                self.prepare_draft(id, at)?;
+                self.prepare_draft(id, at, false)?;
             }
         }
-        self.0
-            .home()
-            .store()
-            .write(|writer| drafts::set_schedule(writer, id, at, self.0.now()))
+        self.0.home().store().write(|writer| {
+            drafts::update(writer, id, |draft| draft.scheduled_version = None)?;
+            drafts::set_schedule(writer, id, at, self.0.now())
+        })
     }
 
     /// Publishes a draft, and deletes it in the same transaction.
-    pub fn publish_draft(self, id: ItemId) -> Result<Posted> {
+    pub fn publish_draft(self, id: ItemId) -> Result<Sent<Posted>> {
         self.publish_draft_at(id, None)
     }
 
-    /// Whether a draft is a scheduled post that will be encrypted.
-    pub fn is_draft_for_friends(self, id: ItemId) -> Result<bool> {
-        let draft = drafts::get(self.0.home().store().read()?.private()?, id)?;
-        let post = draft.and_then(|draft| draft.post);
-        Ok(post.is_some_and(|post| post.is_for_friends()))
-    }
-
-    /// Like [`Composer::catch_up`](super::Composer::catch_up), before a draft is published.
-    pub fn catch_up_for_draft(self, id: ItemId) -> Result<Option<&'static str>> {
-        let has_failed =
-            self.is_draft_for_friends(id)? && !self.0.own_feed().catch_up_blocking()?;
-        Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
-    }
-
-    fn prepare_draft(self, id: ItemId, date: Millis) -> Result<(ArticleDraft, Prepared<'n>)> {
+    /// With `is_due`, it prepares the version that was scheduled.
+    fn prepare_draft(
+        self,
+        id: ItemId,
+        date: Millis,
+        is_due: bool,
+    ) -> Result<(ArticleDraft, Prepared<'n>)> {
         let store = self.0.home().store();
         let draft = drafts::get(store.read()?.private()?, id)?.ok_or(ArticleError::NotFound)?;
-        let prepared = publish::prepare(self.0.home(), self.0.account(), &draft, date, |name| {
+        let mut version = draft.clone();
+        if let Some(content) = version.scheduled_version.take().filter(|_| is_due) {
+            version.content = *content;
+        }
+        let prepared = publish::prepare(self.0.home(), self.0.account(), &version, date, |name| {
             Ok(store.read()?.private()?.draft_image(id, name)?)
         });
         if matches!(prepared, Err(ArticleError::Conflict)) {
@@ -111,17 +125,19 @@ impl<'n> Articles<'n> {
     }
 
     /// A scheduled article is dated as it was `due`, so that every device makes the same item.
-    pub(crate) fn publish_draft_at(self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
+    pub(crate) fn publish_draft_at(self, id: ItemId, due: Option<Millis>) -> Result<Sent<Posted>> {
         let stored = drafts::get(self.0.home().store().read()?.private()?, id)?;
         if let Some(draft) = stored
             && let Some(post) = draft.post.clone()
         {
             return match due.is_none() || draft.scheduled {
-                true => self.0.publish_planned(draft, post, due.is_some()),
+                true => self.0.publish_planned(draft, post),
                 false => Err(ArticleError::Conflict),
             };
         }
-        let (draft, prepared) = self.prepare_draft(id, due.unwrap_or_else(|| self.0.now()))?;
+        let (draft, prepared) =
+            self.prepare_draft(id, due.unwrap_or_else(|| self.0.now()), due.is_some())?;
+        let has_later_changes = due.is_some() && draft.scheduled_version.is_some();
         let now = if due.is_some() {
             self.0.safe_time()
         } else {
@@ -135,10 +151,26 @@ impl<'n> Articles<'n> {
                 if is_cancelled || drafts::get(writer.private(), id)? != Some(draft) {
                     return Err(ArticleError::Conflict);
                 }
-                drafts::delete(writer, id).map(drop)
+                match has_later_changes {
+                    true => drafts::reschedule(writer, id, None, None).map(drop),
+                    false => drafts::delete(writer, id).map(drop),
+                }
             })?;
+        if has_later_changes {
+            // They stay as a draft that changes the published article.
+            let store = self.0.home().store();
+            let base = store
+                .read()?
+                .item(posted.account, id)?
+                .map(|item| item.written());
+            store.write(|writer| {
+                drafts::update(writer, id, |draft| {
+                    (draft.base, draft.scheduled_version) = (base, None)
+                })
+            })?;
+        }
         self.0.daemon().wake(Wake::Changed);
-        Ok(posted)
+        Ok(Sent::Done(posted))
     }
 
     fn with_mentions<'p>(self, mut prepared: Prepared<'p>) -> Prepared<'p> {

@@ -14,7 +14,7 @@ use ourspace_protocol::{
 use ourspace_store::Private;
 
 pub use self::options::PostOptions;
-use super::{Node, Wake};
+use super::{Node, Sent};
 use crate::{
     communities::{
         CommunityError,
@@ -25,6 +25,7 @@ use crate::{
         connection::Connection,
         outbox::{self, CopyOptions},
     },
+    home::held::Scope,
     people::{
         events::EventError,
         friends::{
@@ -41,6 +42,7 @@ use crate::{
         publish::PublishError,
         reply_policy::{self, ReplyPolicy},
     },
+    waiting::{self, Action},
 };
 
 /// A post that is being written, from [`Node::composer`].
@@ -62,8 +64,6 @@ pub struct Composer<'n> {
     audience: String,
     /// The texts of further posts.
     thread: Vec<String>,
-    /// Whether this device has asked for the removals of the user's other devices.
-    has_asked: bool,
     syntax: Syntax,
 }
 
@@ -158,27 +158,22 @@ impl Node {
             replies: ReplyPolicy::Everyone,
             audience: audience.unwrap_or("public").to_owned(),
             thread: Vec::new(),
-            has_asked: false,
             syntax: Syntax::Typed,
         })
     }
 
-    /// Whether a post with this audience and relation would be encrypted, and if so, whether the friend list
-    /// decides who reads it.
-    pub fn encrypts_for_audience(
+    /// The scope of a post with this audience and relation; `None` for one in the public feed.
+    pub(super) fn scope_of_post(
         &self,
         audience: Option<&str>,
         relation: &Relation,
-    ) -> Result<Option<bool>, FriendError> {
+    ) -> Result<Option<Scope>, CommunityError> {
         let reader = self.home().store().read()?;
-        if community(reader.private()?, audience, relation)
-            .map_err(PublishError::from)?
-            .is_some()
-        {
-            return Ok(None);
+        if let Some(id) = community(reader.private()?, audience, relation)? {
+            return Ok(Some(Scope::Community(id)));
         }
         let readers = posts::readers(reader.private()?, self.account(), audience, relation)?;
-        Ok(readers.map(|readers| readers.is_audience(self.account())))
+        Ok(readers.map(|_| Scope::Friends))
     }
 
     /// Checks a response to another network's post. A quote of one becomes a quote of its page.
@@ -229,26 +224,8 @@ impl<'n> Composer<'n> {
         self.readers.is_none() && self.community.is_none()
     }
 
-    /// Whether the friend list decides who reads it. A response to a friend's post goes only to that friend.
-    #[must_use]
-    pub fn is_for_audience(&self) -> bool {
-        self.readers
-            .is_some_and(|readers| readers.is_audience(self.node.account()))
-    }
-
-    /// In a running node, catches up with the user's other devices before an encrypted post, as publishing would.
-    /// Returns a warning if none was within reach, and refuses the post if their changes are known but missing.
-    pub fn catch_up(&mut self) -> Result<Option<&'static str>, PublishError> {
-        if self.readers.is_none() || std::mem::replace(&mut self.has_asked, true) {
-            return Ok(None);
-        }
-        let has_caught_up = self.node.own_feed().catch_up_blocking();
-        Ok((self.is_for_audience() && !has_caught_up?).then_some(super::NOT_CAUGHT_UP))
-    }
-
-    /// Says that the caller has just [caught up](super::OwnFeed::catch_up), or the user sends it anyway.
-    pub fn skip_catching_up(&mut self) {
-        self.has_asked = true;
+    fn scope(&self) -> Option<Scope> {
+        (self.community.map(Scope::Community)).or(self.readers.map(|_| Scope::Friends))
     }
 
     /// Cross-posts it to these networks.
@@ -309,7 +286,7 @@ impl<'n> Composer<'n> {
         mut self,
         new: EventChange,
         key: Option<Key>,
-    ) -> Result<Posted, EventError> {
+    ) -> Result<Sent<Posted>, EventError> {
         let event = new.apply(None, self.node.home().is_tor_only()?)?;
         if event.over_at() < self.node.now() {
             return Err(EventError::Past);
@@ -383,28 +360,27 @@ impl<'n> Composer<'n> {
         draft
     }
 
-    fn publish_one(mut self, draft: Draft) -> Result<Posted, FriendError> {
-        if !matches!(self.catch_up(), Ok(None)) {
-            tracing::warn!("{}", super::NOT_CAUGHT_UP);
-        }
-        let node = self.node;
+    /// `node` is the composer's own, or one that has asked its sources.
+    fn publish_one(self, node: &Node, draft: Draft) -> Result<Sent<Posted>, FriendError> {
+        let scope = self.scope();
         let draft = self.complete(draft);
         let (stage, keys) = self.attacher.finish_with_keys();
         let stage = (!draft.attachments.is_empty()).then_some(stage);
-        if let Some(id) = self.community {
-            let posted = node.communities().post(id, draft, stage, &keys);
-            return Ok(posted.map_err(PublishError::from)?);
+        if let Some(scope) = scope {
+            let post = waiting::Post {
+                draft,
+                readers: self.readers,
+                keys,
+            };
+            return node
+                .gate()
+                .submit_item(scope, Action::Post(Box::new(post)), stage);
         }
-        if let Some((network, target)) = foreign_target(&draft.relation) {
-            return Ok(node
+        Ok(Sent::Done(match foreign_target(&draft.relation) {
+            Some((network, target)) => node
                 .respond(network, target, draft, stage, &self.copying)
-                .map_err(PublishError::from)?);
-        }
-        let Some(readers) = self.readers else {
-            return Ok(node.cross_post(draft, stage, &self.also, &self.copying)?);
-        };
-        let posted = posts::post(node.home(), node.now(), draft, readers, stage, keys)?;
-        node.daemon().wake(Wake::Changed);
-        Ok(posted)
+                .map_err(PublishError::from)?,
+            None => node.cross_post(draft, stage, &self.also, &self.copying)?,
+        }))
     }
 }

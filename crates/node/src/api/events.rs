@@ -13,7 +13,7 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Node, Otherwise, Snapshot, Wake};
+use super::{Intent, Node, Sent, Snapshot, Wake};
 use crate::{
     communities::{CommunityError, MemberState},
     people::events::{
@@ -23,18 +23,20 @@ use crate::{
     },
     publishing::publish::PublishError,
     publishing::{
+        clearance::Heard,
         compose::{Edit, EditOptions, Posted},
         events::EventChange,
         polls,
     },
     reading::read::{self, ReadError},
+    waiting::Action,
 };
 
 /// The most events that a list takes from each of its sources.
 const MAX_LISTED: usize = 1_000;
 /// The shortest time between two publications of an event's counts. Each leaves a tombstone in the feed.
 const COUNT_INTERVAL: Millis = 5 * 60_000;
-/// The pause while counts for friends wait for the changes of the user's other devices.
+/// The pause while encrypted counts wait for a source.
 const RETRY: Millis = 60_000;
 
 /// The time, place and state of an event.
@@ -98,8 +100,22 @@ pub struct Guest {
 }
 
 impl Node {
-    /// Changes one of the user's events, for a caller that has just caught up or whose user sends it anyway.
-    pub fn edit_event(&self, id: ItemId, change: EventChange) -> Result<Posted, EventError> {
+    /// Changes one of the user's events.
+    pub fn edit_event(&self, id: ItemId, change: EventChange) -> Result<Sent<Posted>, EventError> {
+        let (edit, options) = self.event_edit(id, change.clone())?;
+        let Some(scope) = self.gate().scope_of((self.account(), id))? else {
+            return Ok(Sent::Done(self.edit_public(id, edit, options)?));
+        };
+        let action = Action::EditEvent(id, Box::new(change));
+        Ok(self.gate().submit_item(scope, action, None)?)
+    }
+
+    /// The edit that applies a change to an event as it is now.
+    pub(super) fn event_edit(
+        &self,
+        id: ItemId,
+        change: EventChange,
+    ) -> Result<(Edit, EditOptions), EventError> {
         let old = self.snapshot()?.item(self.account(), id)?;
         let old = old
             .as_ref()
@@ -122,7 +138,7 @@ impl Node {
             event: Some(event),
             ..EditOptions::default()
         };
-        Ok(self.apply_edit(id, edit, options)?)
+        Ok((edit, options))
     }
 
     /// Answers someone's event, or changes the answer. Only the organizer can read it.
@@ -210,12 +226,12 @@ impl Node {
                 return Ok(Some(date + COUNT_INTERVAL));
             }
             if shows_counts {
-                if self.is_edit_for_audience(id)?
-                    && !matches!(self.own_feed().catch_up(Otherwise::Hold).await, Ok(true))
-                {
+                let clearance = self.gate().ask(Intent::Item(post)).await;
+                if clearance.is_some_and(|one| one.heard == Heard::Nothing) {
                     return Ok(Some(now + RETRY));
                 }
-                self.publish_vote(post, format!("{}/{}", counts.going, counts.maybe), true)?;
+                let node = self.clone().with_clearance(clearance);
+                node.publish_vote(post, format!("{}/{}", counts.going, counts.maybe))?;
             }
             if !old.is_empty() {
                 self.delete(&Vec::from_iter(old.iter().map(|(vote, _)| vote.id)))?;

@@ -4,16 +4,22 @@ use ourspace_e2ee::request::Request;
 use ourspace_protocol::account::Account;
 use ourspace_store::EventAnswer;
 
-use super::{FollowTarget, FollowsError, LookError, Otherwise, Snapshot, Wake};
+use ourspace_store::Writer;
+
+use super::{FollowTarget, FollowsError, Intent, LookError, Snapshot, Wake};
 use crate::{
+    blog::articles::{ArticleDraft, PlannedPost, drafts},
     handle::Friends,
     home::catch_up::CatchUp,
+    home::held::Scope,
     people::friends::{
         AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
         manage, receive, relay, roster, share, view,
     },
+    publishing::{compose::Relation, publish::PublishError},
     reading::read::ReadError,
     sync::network::NodeEvent,
+    waiting::{self, Action},
 };
 
 /// Methods fail with a [`FriendError`], and change nothing then.
@@ -60,29 +66,75 @@ impl Friends<'_> {
         self.changed(manage::edit_group(self.0.home(), self.0.now(), name, edit))
     }
 
-    /// Closes a group to new posts.
+    /// Closes a group to new posts. Those that are scheduled for it stay as drafts.
     pub fn delete_group(self, name: &str) -> Result<(), FriendError> {
+        let store = self.0.home().store();
+        let group = roster::group(store.read()?.private()?, name)?;
+        let group = group.ok_or_else(|| FriendError::UnknownAudience(name.to_owned()))?;
+        let posts = self.scheduled_for(name)?;
+        let unschedule = |writer: &Writer<'_>, id| {
+            let problem = FriendError::DeletedAudience(group.name.clone()).to_string();
+            drafts::reschedule(writer, id, None, Some(problem))?;
+            drafts::update(writer, id, |draft| {
+                draft
+                    .post
+                    .iter_mut()
+                    .for_each(|post| post.audience_id = Some(group.id));
+            })
+        };
+        store
+            .write(|writer| {
+                posts
+                    .iter()
+                    .try_for_each(|post| unschedule(writer, post.id).map(drop))
+            })
+            .map_err(|error| PublishError::refused(error.to_string()))?;
         self.changed(manage::delete_group(self.0.home(), self.0.now(), name))
+    }
+
+    /// The posts that are scheduled for a group.
+    pub fn scheduled_for(self, name: &str) -> Result<Vec<ArticleDraft>, FriendError> {
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let id = roster::group(private, name)?.map(|group| group.id);
+        let is_meant = |post: &PlannedPost| match post.audience_id {
+            Some(planned) => Some(planned) == id,
+            None => post.audience.trim().to_lowercase() == name.trim().to_lowercase(),
+        };
+        let mut all = private.drafts::<ArticleDraft>()?;
+        all.retain(|draft| draft.post.as_ref().is_some_and(is_meant));
+        Ok(all)
     }
 
     /// Decrypts what has arrived, and publishes the keys, answers and relays that are due. The
     /// daemon calls this after every change; it only reads if there is nothing to do.
     pub fn sync(self) -> Result<(), FriendError> {
-        match self.sync_keys()? {
+        match self.has_relays_due()? {
             true => self.publish_relays(),
             false => Ok(()),
         }
     }
 
-    /// Syncs friends' keys and relays in a running node. A relay is encrypted for friends, so it first asks for removals.
+    /// The same in a running node. A relay is encrypted for friends, so it first asks for removals.
     pub(crate) async fn sync_online(self) -> Result<(), FriendError> {
-        if !self.sync_keys()? || !relay::is_due(self.0.home())? {
+        if !self.has_relays_due()? {
             return Ok(());
         }
-        if let Err(error) = self.0.own_feed().catch_up(Otherwise::Hold).await {
-            tracing::debug!(%error, "could not ask for the changes of your other devices");
+        let intent = Intent::Post(Some("friends".to_owned()), Relation::Post);
+        let node = self
+            .0
+            .clone()
+            .with_clearance(self.0.gate().ask(intent).await);
+        node.friends().publish_relays()
+    }
+
+    /// Syncs the rest, and returns whether relays are due that do not wait at the gate already.
+    fn has_relays_due(self) -> Result<bool, FriendError> {
+        if !self.sync_keys()? || !relay::is_due(self.0.home())? {
+            return Ok(false);
         }
-        self.publish_relays()
+        let queue = waiting::due(self.0.home().store().read()?.private()?, Scope::Friends)?;
+        Ok(queue.iter().all(|one| one.action != Action::Relay))
     }
 
     /// Everything but the relays. Returns whether the node may sign.
@@ -135,9 +187,7 @@ impl Friends<'_> {
     }
 
     fn publish_relays(self) -> Result<(), FriendError> {
-        if relay::publish_due(self.0.home(), || self.0.safe_time())? {
-            self.0.daemon().wake(Wake::Changed);
-        }
+        self.0.gate().submit(Scope::Friends, Action::Relay, None)?;
         Ok(())
     }
 

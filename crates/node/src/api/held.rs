@@ -1,9 +1,9 @@
-//! What waits to be sent: the queues of a restored data directory, and the posts for friends on a device that
-//! has not caught up.
+//! What waits to be sent: the queues of a restored data directory, and the actions at the gate.
 
 use ourspace_protocol::{
-    feed::model::ItemId,
+    feed::model::{Item, ItemId},
     time::{Millis, rfc3339},
+    tox::Peer,
 };
 use ourspace_store::{Reader, StoreError, Writer};
 use schemars::JsonSchema;
@@ -13,39 +13,61 @@ use super::Wake;
 use crate::{
     account::held::{self, Held},
     blog::articles::{ArticleError, drafts},
+    communities::{CommunityError, Decision},
     foreign::connection::Connection,
     handle::HeldItems,
-    home::held::{release_payment, waiting_posts},
+    home::held::{Scope, release_payment},
     identity::{IdentityError, restore_guard},
     messages::{changes, groups::Group, view},
     payments::ledger,
-    reading::read::ReadError,
+    people::friends::posts::Readers,
+    publishing::{
+        compose::{self, Relation},
+        polls,
+    },
+    reading::read::{self, ReadError},
+    waiting::{self, Action, Queued},
 };
+
+const FOR_FRIENDS: &str = "this device has yet to hear from your mirror or another of your devices, \
+    where you may have removed a friend";
+const FOR_COMMUNITY: &str = "this device has yet to hear from a mirror or a member that keeps the community, \
+    where someone may have joined or been banned";
 
 /// What waits to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct HeldView {
     /// Whether new posts or group messages wait until the node has caught up.
     pub paused: bool,
-    /// The items that may have been sent or canceled since the data directory was saved, and the posts that wait
-    /// until this device has heard from the user's others.
+    /// The items that may have been sent or canceled since the data directory was saved, and those that wait
+    /// until this device has heard from a source.
     pub items: Vec<HeldItem>,
 }
 
-/// Something that is not sent until the user says so.
+/// Something that has not been sent yet.
 #[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct HeldItem {
-    /// Its ID in this list.
+    /// Its ID in this list. A new post keeps it.
     pub id: String,
-    /// `message`, `cross-post`, `article`, `payment` or `post`.
+    /// `message`, `cross-post`, `article`, `payment`, `post`, `like`, `vote`, `edit` or `relay`; in a community also
+    /// `settings`, `ban`, `dismissal`, `revocation` or `leave`.
     pub kind: &'static str,
-    /// The person, group or network that it is for; empty for an article.
+    /// The person, audience, group, community or network that it is for; empty for an article.
     pub to: String,
     /// Its text, title or amount.
     pub text: String,
     /// When it was made, or is to be published (RFC 3339).
     #[schemars(extend("format" = "date-time"))]
     pub date: String,
+    /// Why it waits, if it goes by itself. Otherwise it waits for you.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<&'static str>,
+    /// Why the last attempt to send it has failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
+    /// The community that it is for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub community: Option<Peer>,
 }
 
 ourspace_store::redacted_debug!(HeldItem);
@@ -56,6 +78,11 @@ pub enum HeldError {
     /// No held item has the ID.
     #[error("no such item is waiting; see `ourspace held`")]
     NotFound,
+    /// It would be queued again at once.
+    #[error("this cannot be discarded; it goes by itself, or you can send it now")]
+    Automatic,
+    #[error(transparent)]
+    Gate(#[from] CommunityError),
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -73,46 +100,78 @@ impl HeldItems<'_> {
     pub fn list(self) -> Result<HeldView, HeldError> {
         let reader = self.0.home().store().read()?;
         let all = held::all(reader.private()?)?;
-        let posts = waiting_posts(reader.private()?)?;
+        let mut items = Vec::new();
+        for one in waiting::all(reader.private()?)? {
+            items.push(describe_queued(&reader, &one)?);
+        }
+        for one in &all {
+            items.push(describe(&reader, one)?);
+        }
         Ok(HeldView {
             paused: self.0.home().pause()?.is_some(),
-            items: (posts
-                .iter()
-                .map(|(id, due)| describe_post(&reader, *id, *due)))
-            .chain(all.iter().map(|one| describe(&reader, one)))
-            .collect::<Result<_, _>>()?,
+            items,
         })
+    }
+
+    /// The action with an ID, if it waits at the gate.
+    pub fn get(self, id: ItemId) -> Result<Option<HeldItem>, HeldError> {
+        let reader = self.0.home().store().read()?;
+        let one = waiting::get(reader.private()?, id)?;
+        Ok(one.map(|one| describe_queued(&reader, &one)).transpose()?)
+    }
+
+    /// A post that waits at the gate, without its files.
+    pub fn post(self, id: ItemId) -> Result<Option<Item>, HeldError> {
+        let one = waiting::get(self.0.home().store().read()?.private()?, id)?;
+        let Some(Queued {
+            action: Action::Post(mut post),
+            date,
+            ..
+        }) = one
+        else {
+            return Ok(None);
+        };
+        let mut item = compose::new_item(date, std::mem::take(&mut post.draft), None)
+            .map_err(CommunityError::from)?;
+        item.attachments.clear();
+        Ok(Some(Item { id, ..item }))
     }
 
     /// Sends the item with an ID, or all of them.
     pub fn send(self, id: Option<&str>) -> Result<(), HeldError> {
-        let posts = self.posts(id)?;
-        for post in &posts {
-            self.0.articles().publish_draft(*post)?;
-        }
-        self.decide(id, !posts.is_empty(), |writer, one| {
+        let queued = self.queued(id)?;
+        queued.iter().try_for_each(|one| self.0.gate().send(one))?;
+        self.decide(id, !queued.is_empty(), |writer, one| {
             send(writer, one, self.0.now())
         })
     }
 
     /// Discards the item with an ID, or all of them. A message or a post is deleted; an article stays a draft.
     pub fn discard(self, id: Option<&str>) -> Result<(), HeldError> {
-        let posts = self.posts(id)?;
-        for post in &posts {
-            self.0.articles().delete_draft(*post)?;
+        let mut queued = self.queued(id)?;
+        if id.is_some() && queued.iter().any(|one| one.action.is_automatic()) {
+            return Err(HeldError::Automatic);
         }
-        self.decide(id, !posts.is_empty(), |writer, one| {
+        queued.retain(|one| !one.action.is_automatic());
+        self.0.home().store().write(|writer| {
+            for one in &queued {
+                let thread = waiting::with_replies(writer.private(), one.id)?;
+                thread
+                    .iter()
+                    .try_for_each(|one| waiting::remove(writer, one))?;
+            }
+            Ok::<_, StoreError>(())
+        })?;
+        self.decide(id, !queued.is_empty(), |writer, one| {
             discard(writer, one, self.0.now())
         })
     }
 
-    /// The waiting post with an ID, or all of them.
-    fn posts(self, id: Option<&str>) -> Result<Vec<ItemId>, HeldError> {
-        let all = waiting_posts(self.0.home().store().read()?.private()?)?;
-        let all = all.into_iter().map(|(post, _)| post);
-        Ok(all
-            .filter(|post| id.is_none_or(|id| id == post.to_string()))
-            .collect())
+    /// The action at the gate with an ID, or all of them.
+    fn queued(self, id: Option<&str>) -> Result<Vec<Queued>, HeldError> {
+        let mut all = waiting::all(self.0.home().store().read()?.private()?)?;
+        all.retain(|one| id.is_none_or(|id| id == one.id.to_string()));
+        Ok(all)
     }
 
     /// Stops waiting for newer posts and changes to groups. Friends stay unconfirmed, and items held.
@@ -125,13 +184,13 @@ impl HeldItems<'_> {
     fn decide(
         self,
         id: Option<&str>,
-        is_post: bool,
+        is_queued: bool,
         apply: impl Fn(&Writer<'_>, Held) -> Result<(), HeldError>,
     ) -> Result<(), HeldError> {
         self.0.home().store().write(|writer| {
             let mut all = held::all(writer.private())?;
             all.retain(|one| id.is_none_or(|id| id == id_of(one)));
-            if all.is_empty() && id.is_some() && !is_post {
+            if all.is_empty() && id.is_some() && !is_queued {
                 return Err(HeldError::NotFound);
             }
             // This makes the message service plan its outbox again.
@@ -153,16 +212,77 @@ fn id_of(one: &Held) -> String {
     }
 }
 
-fn describe_post(reader: &Reader<'_>, id: ItemId, due: Millis) -> Result<HeldItem, HeldError> {
-    let draft = drafts::get(reader.private()?, id)?.ok_or(HeldError::NotFound)?;
-    let audience = draft.post.as_ref().and_then(|post| post.destination().0);
+pub(super) fn describe_queued(reader: &Reader<'_>, one: &Queued) -> Result<HeldItem, ReadError> {
+    let private = reader.private()?;
+    let name = |account| {
+        let name = read::name(reader, account)?;
+        Ok::<_, ReadError>(if name.is_empty() {
+            account.to_string()
+        } else {
+            name
+        })
+    };
+    let (kind, text) = match &one.action {
+        Action::Post(post) => match &post.draft.relation {
+            Relation::Like(..) if post.draft.more.contains_key(polls::VOTE) => {
+                ("vote", String::new())
+            }
+            Relation::Like(_, emoji) => ("like", emoji.clone().unwrap_or_default()),
+            _ => (
+                "post",
+                summary(
+                    post.draft.title.as_ref(),
+                    Some(&compose::unescaped(&post.draft.text)),
+                ),
+            ),
+        },
+        Action::Edit(_, edit) => ("edit", summary(edit.title.as_ref(), edit.text.as_ref())),
+        Action::EditEvent(_, edit) => ("edit", summary(edit.title.as_ref(), edit.text.as_ref())),
+        Action::Relay => ("relay", String::new()),
+        Action::Change(change) => (
+            "settings",
+            summary(change.name.as_ref(), change.rules.as_ref()),
+        ),
+        Action::Decide(Decision::Ban { account, .. }) => ("ban", name(*account)?),
+        Action::Decide(Decision::Dismiss(account)) => ("dismissal", name(*account)?),
+        Action::Picture(_) | Action::Decide(_) => ("settings", String::new()),
+        Action::Leave => ("leave", String::new()),
+        Action::Revoke => ("revocation", String::new()),
+    };
+    let (to, why, community) = match (one.scope, &one.action) {
+        (Scope::Community(id), _) => {
+            let name = private.community(id)?.map(|row| row.name);
+            (name.unwrap_or_default(), FOR_COMMUNITY, Some(id.peer()))
+        }
+        (Scope::Friends, Action::Post(post)) => {
+            let mut groups = private.groups()?.into_iter();
+            let group = groups.find(|group| post.readers == Some(Readers::Audience(group.id)));
+            (
+                group.map_or("friends".to_owned(), |group| group.name),
+                FOR_FRIENDS,
+                None,
+            )
+        }
+        (Scope::Friends, _) => ("friends".to_owned(), FOR_FRIENDS, None),
+    };
     Ok(HeldItem {
-        id: id.to_string(),
-        kind: "post",
-        to: audience.unwrap_or_default().to_owned(),
-        text: draft.content.text,
-        date: rfc3339(due),
+        id: one.id.to_string(),
+        kind,
+        to,
+        text,
+        date: rfc3339(one.date),
+        waiting: (!one.is_held).then_some(why),
+        problem: one.problem.clone(),
+        community,
     })
+}
+
+fn summary(title: Option<&String>, text: Option<&String>) -> String {
+    let parts = [title, text]
+        .into_iter()
+        .flatten()
+        .filter(|one| !one.is_empty());
+    Vec::from_iter(parts.map(String::as_str)).join("\n")
 }
 
 fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
@@ -173,6 +293,9 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
         to,
         text,
         date: rfc3339(date),
+        waiting: None,
+        problem: None,
+        community: None,
     };
     Ok(match one {
         Held::Message(message) => {
@@ -199,7 +322,7 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
             let to = to.map(|one| one.network.to_string()).unwrap_or_default();
             let text = reader
                 .item(copy.item.0, copy.item.1)?
-                .map(|item| crate::publishing::compose::unescaped(&item.text));
+                .map(|item| compose::unescaped(&item.text));
             item("cross-post", to, text.unwrap_or_default(), copy.state.date)
         }
         Held::Article(id, at) => {

@@ -33,6 +33,7 @@ mod foreign_fetch;
 pub(crate) mod foreign_people;
 mod foreign_posts;
 mod friends;
+mod gate;
 mod gittorrent;
 mod held;
 mod hosted_sites;
@@ -93,9 +94,9 @@ pub use crate::people::events::EventError;
 pub use crate::{
     handle::{
         Access, AddressBook, Alerts, Apps, Articles, Calls, Chats, Communities, CustomFeeds,
-        Devices, Directory, Friends, HeldItems, Hosts, Invitations, Messages, Mirror, Moderation,
-        Names, Node, NostrAccount, NumericIds, OtherNetworks, OwnFeed, Payments, PendingPhrases,
-        PhoneLink, Recovery, Site, Tokens,
+        Devices, Directory, Friends, Gate, HeldItems, Hosts, Invitations, Messages, Mirror,
+        Moderation, Names, Node, NostrAccount, NumericIds, OtherNetworks, OwnFeed, Payments,
+        PendingPhrases, PhoneLink, Recovery, Site, Tokens,
         daemon::{Daemon, NetworkView, PeerView, Wake},
         snapshot::Snapshot,
     },
@@ -104,6 +105,7 @@ pub use crate::{
         InvitationError, InvitationState, InvitationView, LinkOptions, LinkRequest, NewInvitation,
         OpenLink,
     },
+    publishing::clearance::Clearance,
 };
 pub use composer::{Composer, PostOptions};
 pub use conversation_events::{ConversationEvent, Occurrence};
@@ -116,6 +118,7 @@ pub use display_names::{Among, DisplayNameError};
 pub use events::{EventView, Guest, GuestCounts};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
+pub use gate::{Intent, Sent};
 pub use held::{HeldError, HeldItem, HeldView};
 pub use import::{Imported, ReviewedImport};
 pub use messages::{Addressee, FileOptions};
@@ -129,7 +132,6 @@ pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
-pub use own_feed::{NOT_CAUGHT_UP, Otherwise};
 pub use payment_notices::NotedPayment;
 pub use podcast::PodcastFiles;
 pub use posts::{Reaction, ReactionError};

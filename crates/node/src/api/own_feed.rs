@@ -1,4 +1,4 @@
-//! Catches up with the user's other devices before this one encrypts for friends (decision 0057).
+//! Catches up with the user's other devices before this one encrypts for friends (decision 0073).
 //!
 //! Another device may have removed a friend while this one was off. So it first asks the peers within reach for
 //! the account's records, and merges them. Only a *witness* shows that nothing is missing: one of the user's
@@ -6,14 +6,13 @@
 
 use std::time::{Duration, Instant};
 
-use ourspace_platform::task::{sleep, try_block_on};
+use ourspace_platform::task::sleep;
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::Reader;
 
 use super::Wake;
-use crate::handle::offload::offload;
 use crate::{
-    handle::OwnFeed,
+    handle::{OwnFeed, offload::offload},
     home::catch_up::CatchUp,
     hosting::{HostCall, HostError, NodeAddresses, Witnesses, client},
     identity::{
@@ -21,29 +20,14 @@ use crate::{
         device_trust::{self, OwnDevices},
     },
     people::friends::{FriendError, own_state, session},
-    publishing::publish::PublishError,
     sync::mirror,
 };
 
-/// How long a merge may take: if the post can be held meanwhile, and if it would have to be sent.
-const SHORT_WAIT: Duration = Duration::from_secs(3);
-const LONG_WAIT: Duration = Duration::from_secs(30);
+/// How long a post waits for a merge before it is queued.
+const MERGE_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const MIRROR_POLL_INTERVAL: Duration = Duration::from_millis(200);
 const DEVICE_FETCH_TIME: Duration = Duration::from_secs(1);
-
-/// The warning for a friends-only post that is sent although this device has not caught up.
-pub const NOT_CAUGHT_UP: &str = "this device could not check with your mirror or your other devices, so anyone \
-    whom you have removed on another device since can read this";
-
-/// What happens to a post if this device has not caught up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Otherwise {
-    /// It waits.
-    Hold,
-    /// It is sent, so the check waits longer.
-    Send,
-}
 
 /// The peers to query, and whether a post has to wait for their response.
 struct Plan {
@@ -54,6 +38,11 @@ struct Plan {
 /// Its `async` methods block too, so [offload](ourspace_platform::task::offload) them. A command must not hold the write lock.
 impl OwnFeed<'_> {
     fn plan(self, reader: &Reader<'_>) -> Result<Plan, HostError> {
+        self.plan_without(reader, None)
+    }
+
+    /// A device that is being revoked is no witness.
+    fn plan_without(self, reader: &Reader<'_>, lost: Option<Account>) -> Result<Plan, HostError> {
         let own = self.0.account();
         let this = device_key_of(self.0.home())?.address();
         let private = reader.private()?;
@@ -78,7 +67,10 @@ impl OwnFeed<'_> {
         };
         let is_in_use = |device: &Account| !hosts.is_empty() || last_seen(*device) >= authorized;
         let needs_witness = others.keys().any(is_in_use);
-        let peers = others.keys().map(|device| private.device_peer(*device));
+        let peers = others
+            .keys()
+            .filter(|device| Some(**device) != lost)
+            .map(|device| private.device_peer(*device));
         let address = |host: client::Host| host.address();
         Ok(Plan {
             witnesses: Witnesses {
@@ -93,17 +85,24 @@ impl OwnFeed<'_> {
     }
 
     /// Whether a check could change who reads the next friends-only post.
-    fn matters(self) -> Result<bool, HostError> {
+    pub(super) fn matters(self) -> Result<bool, HostError> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         Ok(CatchUp::of(private).may_encrypt()? && !private.added_friends()?.is_empty())
     }
 
-    /// Whether a command should start a node for [`catch_up`](Self::catch_up), if none is running.
-    pub fn has_source(self) -> Result<bool, HostError> {
-        let witnesses = self.plan(&self.0.home().store().read()?)?.witnesses;
+    /// Whether there is a mirror or a device to ask, and a reason to. `lost` is a device that is being revoked.
+    pub(super) fn has_source(self, lost: Option<Account>) -> Result<bool, HostError> {
+        let witnesses = self
+            .plan_without(&self.0.home().store().read()?, lost)?
+            .witnesses;
         let has_witness = !witnesses.mirrors.is_empty() || !witnesses.devices.is_empty();
-        Ok(has_witness && self.matters()? && !self.0.home().is_tor_only()?)
+        Ok(has_witness && (lost.is_some() || self.matters()?))
+    }
+
+    /// Whether another device of the user's may have done something that this one lacks.
+    pub(crate) fn needs_witness(self) -> Result<bool, HostError> {
+        Ok(self.plan(&self.0.home().store().read()?)?.needs_witness)
     }
 
     /// Whether one of the user's mirrors or devices is connected.
@@ -116,43 +115,11 @@ impl OwnFeed<'_> {
             .any(|peer| node.connected.contains(peer)))
     }
 
-    /// Whether another attempt to catch up could succeed.
-    pub(crate) fn is_worth_asking(self) -> Result<bool, HostError> {
-        let needs_witness = self.plan(&self.0.home().store().read()?)?.needs_witness;
-        Ok(!needs_witness || self.is_witness_connected()?)
-    }
-
     /// Fetches and merges what the user's other devices have published. Returns false if the account has several
     /// devices, and this one cannot tell whether it lacks a removal.
-    ///
-    /// # Errors
-    /// With [`Otherwise::Send`], [`HostError::MissingChanges`] if peers are connected, but the merge has failed.
-    pub async fn catch_up(self, otherwise: Otherwise) -> Result<bool, HostError> {
-        offload!(self.0, [], |node| node.own_feed().catch_up(otherwise));
-        match self.matters()? {
-            true => self.fetch(otherwise).await,
-            false => Ok(true),
-        }
-    }
-
-    /// The same for a caller that sends in any case. In a command, which holds the write lock by now, and in the
-    /// browser, which cannot block, the frontend has caught up beforehand.
-    pub(crate) fn catch_up_blocking(self) -> Result<bool, PublishError> {
-        if self.0.daemon().events().is_none() || ourspace_platform::IN_BROWSER {
-            return Ok(true);
-        }
-        match try_block_on(self.catch_up(Otherwise::Send)) {
-            Some(Err(error @ HostError::MissingChanges)) => {
-                Err(PublishError::refused(error.to_string()))
-            }
-            result => Ok(matches!(result, Some(Ok(true)))),
-        }
-    }
-
-    /// Like [`catch_up`](Self::catch_up), also for an account without friends.
-    pub(crate) async fn fetch(self, otherwise: Otherwise) -> Result<bool, HostError> {
+    pub(crate) async fn fetch(self, lost: Option<Account>) -> Result<bool, HostError> {
         let home = self.0.home();
-        let mut plan = self.plan(&home.store().read()?)?;
+        let mut plan = self.plan_without(&home.store().read()?, lost)?;
         plan.witnesses.only_at_startup &=
             !CatchUp::of(home.store().read()?.private()?).is_unsynced()?;
         let call = HostCall::OwnRecords(plan.witnesses);
@@ -165,30 +132,15 @@ impl OwnFeed<'_> {
         if has_witness {
             home.changes().note_witness();
         }
-        // Any peer may have the missing tree, such as a copy of another device under a new peer ID.
-        let is_worth_waiting = otherwise == Otherwise::Send && (has_witness || self.has_peers());
-        let deadline = Instant::now()
-            + if is_worth_waiting {
-                LONG_WAIT
-            } else {
-                SHORT_WAIT
-            };
+        let deadline = Instant::now() + MERGE_TIMEOUT;
         while self.is_merging()? {
             if Instant::now() >= deadline {
-                return match self.plan(&home.store().read()?)?.needs_witness {
-                    true if is_worth_waiting => Err(HostError::MissingChanges),
-                    needs_witness => Ok(!needs_witness),
-                };
+                return Ok(!self.needs_witness()?);
             }
             sleep(POLL_INTERVAL).await;
         }
         // The merge may have revealed another device.
-        Ok(has_witness || !self.plan(&home.store().read()?)?.needs_witness)
-    }
-
-    fn has_peers(self) -> bool {
-        let node = self.0.host_call::<NodeAddresses>(HostCall::Addresses);
-        node.is_ok_and(|node| !node.connected.is_empty())
+        Ok(has_witness || !self.needs_witness()?)
     }
 
     /// Whether a known version of the feed has yet to be merged: another device's, or one that a copy has lost.

@@ -8,6 +8,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
+use super::Sent;
 use crate::{
     blog::website::FEED,
     foreign::{Network, outbox},
@@ -19,6 +20,7 @@ use crate::{
         site::KeptExport,
     },
     reading::read::ReadError,
+    waiting::Action,
 };
 
 /// A reaction that a user toggles.
@@ -104,32 +106,20 @@ impl Node {
     ///
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
-    pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-        if let Some(warning) = self.catch_up_for_edit(id)? {
-            tracing::warn!("{warning}");
+    pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Sent<Posted>, PublishError> {
+        match self.gate().scope_of((self.account(), id))? {
+            Some(scope) => {
+                Ok(self
+                    .gate()
+                    .submit_item(scope, Action::Edit(id, Box::new(edit)), None)?)
+            }
+            None => self
+                .edit_public(id, edit, EditOptions::default())
+                .map(Sent::Done),
         }
-        self.publish_edit(id, edit)
     }
 
-    /// Whether an edit of one of the user's items is encrypted for the friend list as this device knows it.
-    pub fn is_edit_for_audience(&self, id: ItemId) -> Result<bool, PublishError> {
-        let own = self.account();
-        let item = self.home().store().read()?.private()?.item((own, id))?;
-        Ok(item.is_some_and(|item| item.root.0 == own && item.community().is_none()))
-    }
-
-    /// Like [`Composer::catch_up`](super::Composer::catch_up), before an edit.
-    pub fn catch_up_for_edit(&self, id: ItemId) -> Result<Option<&'static str>, PublishError> {
-        let has_failed = self.is_edit_for_audience(id)? && !self.own_feed().catch_up_blocking()?;
-        Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
-    }
-
-    /// Like [`edit`](Self::edit), for a caller that has just caught up, or whose user sends it anyway.
-    pub fn publish_edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-        self.apply_edit(id, edit, EditOptions::default())
-    }
-
-    pub(super) fn apply_edit(
+    pub(super) fn edit_public(
         &self,
         id: ItemId,
         edit: Edit,
@@ -141,26 +131,6 @@ impl Node {
             return Err(PublishError::refused(format!(
                 "this post is only on {network}, and cannot be edited here; delete it and write it again"
             )));
-        }
-        if let Some(community) = self.communities().of_own_item(id)? {
-            return Ok(self
-                .communities()
-                .edit_item(community, id, edit, &options)?);
-        }
-        if self
-            .home()
-            .store()
-            .read()?
-            .private()?
-            .is_private((self.account(), id))?
-        {
-            return self.published(Ok(crate::people::friends::posts::edit(
-                self.home(),
-                self.now(),
-                id,
-                edit,
-                &options,
-            )?));
         }
         if let Some(text) = &edit.text {
             let old = self.home().store().read()?.item(self.account(), id)?;
@@ -220,14 +190,13 @@ impl Node {
     ///
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
-    pub fn react(&self, reaction: Reaction, target: Target) -> Result<(), PublishError> {
+    pub fn react(&self, reaction: Reaction, target: Target) -> Result<Sent<Posted>, PublishError> {
         let relation = match reaction {
             Reaction::Like => Relation::Like(target, None),
             Reaction::Repost => Relation::Repost(target),
         };
-        self.composer(None, relation, self.now())?
-            .publish(Draft::default())?;
-        Ok(())
+        let composer = self.composer(None, relation, self.now())?;
+        Ok(composer.publish(Draft::default())?)
     }
 
     /// Deletes the user's like or repost of a post, if there is one.

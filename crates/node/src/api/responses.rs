@@ -20,7 +20,7 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Node, Snapshot, Subject};
+use super::{Node, Sent, Snapshot, Subject};
 use crate::{
     people::friends::FriendError,
     publishing::{
@@ -75,7 +75,7 @@ impl Node {
     ///
     /// # Errors
     /// [`VoteError`]; nothing is published then.
-    pub fn vote(&self, (account, id): PostId, choice: usize) -> Result<(), VoteError> {
+    pub fn vote(&self, (account, id): PostId, choice: usize) -> Result<Sent<()>, VoteError> {
         let snapshot = self.snapshot()?;
         let item = snapshot.item(account, id)?.ok_or(PollError::NoPoll)?;
         match snapshot.poll(account, &item)?.ok_or(PollError::NoPoll)? {
@@ -87,29 +87,25 @@ impl Node {
             _ => Ok(()),
         }?;
         drop(snapshot);
-        Ok(self.publish_vote((account, id), choice.to_string(), false)?)
+        Ok(self.publish_vote((account, id), choice.to_string())?)
     }
 
-    /// Publishes a vote with the audience of its post. `has_caught_up` says that the caller has just done so.
+    /// Publishes a vote with the audience of its post.
     pub(super) fn publish_vote(
         &self,
         post: PostId,
         value: String,
-        has_caught_up: bool,
-    ) -> Result<(), FriendError> {
+    ) -> Result<Sent<()>, FriendError> {
         let target = Target::Item(post.0, post.1);
         if !self.home().store().read()?.private()?.is_private(post)? {
-            return Ok(self.vote_publicly(target, value)?);
+            return Ok(self.vote_publicly(target, value).map(Sent::Done)?);
         }
-        let mut composer = self.composer(None, Relation::Like(target, None), self.now())?;
-        if has_caught_up {
-            composer.skip_catching_up();
-        }
+        let composer = self.composer(None, Relation::Like(target, None), self.now())?;
         let vote = Draft {
             more: BTreeMap::from([(polls::VOTE.to_owned(), value)]),
             ..Draft::default()
         };
-        composer.publish(vote).map(drop)
+        composer.publish(vote)?.try_map(|_| Ok(()))
     }
 
     fn vote_publicly(&self, target: Target, value: String) -> Result<(), PublishError> {

@@ -41,7 +41,7 @@ impl Node {
         loop {
             let holders = self.run_job(|node| {
                 node.communities().maintain_all()?;
-                node.communities().holders()
+                node.communities().holders(None)
             });
             let holders = holders.await;
             watcher.retry_if(holders.is_none());

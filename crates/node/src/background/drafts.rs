@@ -1,8 +1,7 @@
 //! Publishes scheduled articles when they are due.
 //!
 //! The clock alone does not decide that, because it may have jumped. Peers have to confirm the time,
-//! or else the node has to have been running for about that long. A post for friends also waits until this
-//! device has caught up with the user's others.
+//! or else the node has to have been running for about that long.
 
 use std::{
     sync::Arc,
@@ -11,18 +10,13 @@ use std::{
 
 use ourspace_protocol::{feed::model::ItemId, limits::CLOCK_SKEW, time::Millis};
 
-use super::run_offloaded;
 use crate::{
-    api::{Node, Otherwise},
-    blog::articles::{ArticleError, PlannedPost, drafts},
-    home::held,
+    api::Node,
+    blog::articles::{ArticleError, drafts},
     publishing::{attach::AttachError, publish::PublishError},
 };
 
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
-const WAITING_INTERVAL: Duration = Duration::from_millis(500);
-/// A mirror that was too slow to answer causes no event, so a waiting post also asks again after this time.
-const ASK_AGAIN: Duration = Duration::from_secs(10);
 /// The pause after a failure that may pass, such as a full disk or an expired device.
 const RETRY: Duration = Duration::from_secs(30);
 /// How far ahead of the confirmed time the clock is believed.
@@ -31,15 +25,6 @@ const MAX_JUMP: Millis = 3_600_000;
 const SAVE_INTERVAL: Duration = Duration::from_mins(5);
 const UNCONFIRMED: &str = "waiting for a peer to confirm the time, because the clock has jumped or the node was off; \
                            if the clock is right, you can publish it now";
-
-/// What the service waits for.
-#[derive(Default)]
-struct Next {
-    /// When the next draft is due.
-    due: Option<Millis>,
-    /// Whether a post waits for one of the user's mirrors or devices.
-    is_waiting: bool,
-}
 
 impl Node {
     pub(super) async fn watch_drafts(self: &Arc<Self>) {
@@ -52,22 +37,13 @@ impl Node {
                 self.run_job(move |node| node.advance_confirmed_times(elapsed))
                     .await;
             }
-            let node = Arc::clone(self);
-            let published = run_offloaded(async move { node.publish_due_drafts().await });
-            let Some(next) = published.await else {
+            let Some(next) = self.run_job(Self::publish_due_drafts).await else {
                 tokio::time::sleep(RETRY).await;
                 continue;
             };
-            watcher.set_dormant(next.due.is_none());
-            watcher.wake_at(next.due, self.now());
-            if next.is_waiting {
-                watcher.wake_in(ASK_AGAIN);
-            }
-            let mut network = self.home().changes().watch_all(WAITING_INTERVAL);
-            tokio::select! {
-                () = watcher.wait() => {}
-                () = network.wait(), if next.is_waiting => {}
-            }
+            watcher.set_dormant(next.is_none());
+            watcher.wake_at(next, self.now());
+            watcher.wait().await;
         }
     }
 
@@ -75,14 +51,14 @@ impl Node {
         let store = self.home().store();
         let schedule = drafts::schedule(store.read()?.private()?)?;
         for id in schedule.into_keys() {
-            let counted = self.confirmed_time(id)? + elapsed.as_secs() * 1_000;
+            let counted = self.draft_time(id)? + elapsed.as_secs() * 1_000;
             let time = self.daemon().peer_time().unwrap_or(counted).min(self.now());
             store.write(|writer| drafts::confirm_time(writer, id, time))?;
         }
         Ok(())
     }
 
-    fn confirmed_time(&self, id: ItemId) -> Result<Millis, ArticleError> {
+    fn draft_time(&self, id: ItemId) -> Result<Millis, ArticleError> {
         let reader = self.home().store().read()?;
         Ok(drafts::confirmed_times(reader.private()?)?
             .remove(&id)
@@ -96,7 +72,7 @@ impl Node {
         let must_wait = seems_due
             && match self.daemon().peer_time() {
                 Some(time) => due > time + CLOCK_SKEW,
-                None => due > self.confirmed_time(id)? + MAX_JUMP,
+                None => due > self.draft_time(id)? + MAX_JUMP,
             };
         let draft = drafts::get(store.read()?.private()?, id)?;
         if draft.is_some_and(|draft| must_wait != (draft.problem.as_deref() == Some(UNCONFIRMED))) {
@@ -106,41 +82,15 @@ impl Node {
         Ok(seems_due && !must_wait)
     }
 
-    /// Whether a post for friends has to wait for the removals of the user's other devices. If so, its draft says it.
-    async fn must_wait(&self, id: ItemId) -> Result<bool, ArticleError> {
-        let store = self.home().store();
-        let Some(draft) = drafts::get(store.read()?.private()?, id)? else {
-            return Ok(false);
-        };
-        if !draft.post.as_ref().is_some_and(PlannedPost::is_for_friends) {
-            return Ok(false);
-        }
-        let feed = self.own_feed();
-        if draft.is_waiting() && !feed.is_worth_asking().unwrap_or(true) {
-            return Ok(true);
-        }
-        let must_wait = !matches!(feed.catch_up(Otherwise::Hold).await, Ok(true));
-        if must_wait && !draft.is_waiting() {
-            let problem = Some(held::WAITING.to_owned());
-            store.write(|writer| drafts::update(writer, id, |draft| draft.problem = problem))?;
-            self.refresh_clients();
-        }
-        Ok(must_wait)
-    }
-
-    async fn publish_due_drafts(&self) -> Result<Next, ArticleError> {
+    /// Returns when the next draft is due.
+    fn publish_due_drafts(&self) -> Result<Option<Millis>, ArticleError> {
         let store = self.home().store();
         let mut schedule = Vec::from_iter(drafts::schedule(store.read()?.private()?)?);
         schedule.sort_by_key(|(_, due)| *due);
-        let mut next = Next::default();
+        let mut next = None;
         for (id, due) in schedule {
-            let is_due = self.is_draft_due(id, due)?;
-            if is_due && self.must_wait(id).await? {
-                next.is_waiting = true;
-                continue;
-            }
-            next.due = next.due.or(Some(due));
-            if !is_due {
+            next = next.or(Some(due));
+            if !self.is_draft_due(id, due)? {
                 continue;
             }
             let error = match self.articles().publish_draft_at(id, Some(due)) {

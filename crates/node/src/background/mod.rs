@@ -16,6 +16,7 @@ mod links;
 mod names;
 mod own_feed;
 mod payments;
+mod waiting;
 mod website;
 
 use std::{sync::Arc, time::Duration};
@@ -54,7 +55,7 @@ pub enum BackgroundCheck {
     Alerts,
     /// Reads from and sends to Bluesky, Mastodon and Nostr.
     Connections,
-    /// Publishes scheduled articles.
+    /// Publishes scheduled articles, and what waits at the gate.
     Drafts,
     /// Updates the website's folder.
     Website,
@@ -88,7 +89,9 @@ impl Node {
                         self.watch_communities()
                     );
                 }
-                BackgroundCheck::Drafts => self.watch_drafts().await,
+                BackgroundCheck::Drafts => {
+                    tokio::join!(self.watch_drafts(), self.watch_waiting());
+                }
                 BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
                 BackgroundCheck::Names => self.watch_names(events.hear()).await,
                 _ => self.desktop_check(check, &stop).await,

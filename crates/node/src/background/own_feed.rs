@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use super::run_offloaded;
 use crate::{
-    api::{Node, Otherwise},
+    api::Node,
     home::{catch_up::CatchUp, changes::Startup},
     hosting::{HostCall, HostError, NodeAddresses},
 };
@@ -18,7 +18,7 @@ impl Node {
         if has_others.await == Some(true) {
             changes.set_starting(Startup::OtherDevices, true);
             let node = Arc::clone(self);
-            run_offloaded(async move { node.own_feed().fetch(Otherwise::Hold).await }).await;
+            run_offloaded(async move { node.own_feed().fetch(None).await }).await;
         }
         changes.set_starting(Startup::OtherDevices, false);
         let mut watcher = changes.watch_all(MIN_INTERVAL);
@@ -38,7 +38,7 @@ impl Node {
         let is_unsynced = CatchUp::of(home.store().read()?.private()?).is_unsynced()?;
         let lacks_witness = is_unsynced && !home.changes().has_witness();
         if lacks_witness && feed.is_witness_connected()? {
-            feed.fetch(Otherwise::Hold).await?;
+            feed.fetch(None).await?;
         }
         let node: NodeAddresses = self.host_call(HostCall::Addresses)?;
         let is_announced = home.may_sign_unasked()? && feed.announce_peer(&node.peer).is_ok();

@@ -1,6 +1,6 @@
 //! Signs the user's entries in a community, and stores them like those of anyone else.
 
-use std::collections::BTreeSet;
+use std::cell::Cell;
 
 use ourspace_e2ee::{
     chat::MessageId,
@@ -11,8 +11,7 @@ use ourspace_e2ee::{
 use ourspace_protocol::{
     account::Account,
     feed::{clean, model::Kind, state::FeedState as _},
-    grant::Grant,
-    time::{MAX_MILLIS, Millis},
+    time::Millis,
 };
 use ourspace_store::{EntryKind, Selection, Writer};
 use schemars::JsonSchema;
@@ -24,7 +23,11 @@ use super::{
     membership::{Membership, NotificationLevel},
     view::{MemberState, standing},
 };
-use crate::identity::Identity;
+use crate::{
+    home::held::Scope,
+    identity::Identity,
+    publishing::clearance::{Clearance, Heard},
+};
 
 type Result<T> = std::result::Result<T, CommunityError>;
 
@@ -46,6 +49,9 @@ pub(crate) struct Editor<'t, 'w> {
     pub(crate) id: GroupId,
     pub(crate) own: Account,
     pub(super) identity: &'t Identity,
+    pub(crate) clearance: Clearance,
+    /// What the entries so far require. It is checked last, so that other errors come first.
+    needed: Cell<Heard>,
 }
 
 pub(crate) fn name_of(text: &str) -> Result<String> {
@@ -80,7 +86,17 @@ impl<'t, 'w> Editor<'t, 'w> {
             id,
             own,
             identity,
+            clearance: Clearance::new(Scope::Community(id), Heard::Nothing),
+            needed: Cell::new(Heard::Nothing),
         })
+    }
+
+    pub(super) fn need(&self, heard: Heard) {
+        self.needed.set(self.needed.get().max(heard));
+    }
+
+    pub(crate) fn needed(&self) -> Heard {
+        self.needed.get()
     }
 
     pub(crate) fn state(&self) -> Result<&Community> {
@@ -229,12 +245,15 @@ impl<'t, 'w> Editor<'t, 'w> {
 
     /// Whether this device may sign what the user has not asked for: it has the history, and reveals no membership.
     pub(crate) fn may_act_unasked(&self) -> Result<bool> {
+        Ok(self.is_member()? && self.membership()?.backfill.is_none() && self.is_named()?)
+    }
+
+    pub(super) fn is_member(&self) -> Result<bool> {
         let standing = standing(self.ledger.state.as_ref(), self.membership()?, self.own);
-        Ok(
-            matches!(standing, MemberState::Member | MemberState::Moderator)
-                && self.membership()?.backfill.is_none()
-                && self.is_named()?,
-        )
+        Ok(matches!(
+            standing,
+            MemberState::Member | MemberState::Moderator
+        ))
     }
 
     /// Whether the user has appeared as a member, so that another entry reveals nothing new.
@@ -243,46 +262,5 @@ impl<'t, 'w> Editor<'t, 'w> {
         Ok(self.state()?.is_moderator(self.own)
             || self.state()?.is_private()
             || has(EntryKind::Member)? + has(EntryKind::Post)? > 0)
-    }
-
-    /// Voids what the user's revoked devices sign from now on, unless that is done.
-    pub(crate) fn revoke_devices(&mut self) -> Result<()> {
-        let epoch = self.identity.grant.get().grant.epoch;
-        let grants = self.ledger.writer.private().grants(self.own)?;
-        let old = grants
-            .iter()
-            .map(|one| &one.get().grant)
-            .filter(|one| one.epoch < epoch);
-        let mut devices = BTreeSet::from_iter(old.map(|one| one.device));
-        for one in self
-            .ledger
-            .select(&Selection::AuthorKind(self.own, EntryKind::State))?
-        {
-            if let Body::RevokeDevices { devices: done, .. } = &one.entry.content.body {
-                let revokes =
-                    |grant: &Grant| done.contains(&grant.device) && grant.epoch < one.entry.epoch;
-                for grant in grants
-                    .iter()
-                    .map(|one| &one.get().grant)
-                    .filter(|one| revokes(one))
-                {
-                    devices.remove(&grant.device);
-                }
-            }
-        }
-        if devices.is_empty() {
-            return Ok(());
-        }
-        let mut kept = self
-            .ledger
-            .select(&Selection::Author(self.own, 0..=MAX_MILLIS))?;
-        kept.retain(|one| devices.contains(&one.entry.device));
-        let membership = self.membership()?;
-        let content = |keep| {
-            let devices = devices.iter().copied().collect();
-            membership.content(Body::RevokeDevices { devices, keep })
-        };
-        let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
-        self.sign(keep.into_iter().map(content).collect())
     }
 }

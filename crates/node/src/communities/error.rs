@@ -51,6 +51,10 @@ pub enum CommunityError {
     IsModerator,
     #[error("you are the only moderator; appoint another one first")]
     LastModerator,
+    #[error(
+        "a ban or a revocation is waiting in this community, and nothing is encrypted for it until that has gone"
+    )]
+    ShutOutFirst,
     #[error("that post is not in this community")]
     NoPost,
     #[error(
@@ -109,6 +113,15 @@ impl From<CommunityError> for PublishError {
         match error {
             CommunityError::Publish(error) => error.into(),
             error => Self::refused(error.to_string()),
+        }
+    }
+}
+
+impl From<CommunityError> for FriendError {
+    fn from(error: CommunityError) -> Self {
+        match error {
+            CommunityError::Publish(error) => error,
+            error => Self::Publish(error.into()),
         }
     }
 }

@@ -11,7 +11,7 @@ use ourspace_protocol::{host::community::STATE_BUCKET, time::Millis};
 use ourspace_store::{EntryKind, Selection};
 
 use super::{CommunityError, editor::Editor};
-use crate::publishing::attach;
+use crate::publishing::{attach, clearance::Heard};
 
 type Result<T> = std::result::Result<T, CommunityError>;
 
@@ -23,7 +23,7 @@ const AGE_PER_RECIPIENT: Millis = 1_000;
 const KEY_TIMEOUT: Millis = 3_600_000;
 
 /// When to replace a key that someone has who is no longer a recipient.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rotation {
     /// This device may not know all members.
     Never,
@@ -66,6 +66,8 @@ impl Editor<'_, '_> {
         if !is_sealed {
             content.name = None;
             return Ok(content);
+        } else if !matches!(content.body, Body::MemberKey { .. }) {
+            self.need(Heard::Removals);
         }
         let sealed = keyring.seal(graph, self.own, content, files, &mut attach::rng()?);
         sealed.ok_or(CommunityError::NoKey)

@@ -8,6 +8,7 @@
 //! entering     founds one, or joins it
 //! posting      the user's items
 //! moderation   a moderator's decisions
+//! revocations  ends links and revoked devices
 //! keys         publishes, shares and replaces the keys of a private one
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
@@ -28,6 +29,7 @@ pub(crate) mod moderation;
 pub mod page;
 mod posting;
 pub(crate) mod progress;
+mod revocations;
 pub(crate) mod serve;
 pub(crate) mod view;
 

@@ -3,20 +3,16 @@
 use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
-    chat::MessageId,
-    community::{Body, ChatLink, Content, MAX_LISTED, MAX_PINS, MAX_RULES, Posting, member_tag},
+    community::{Body, ChatLink, Content, MAX_PINS, MAX_RULES, Posting},
     group::LinkTerms,
     invitation::{Invitation, Ticket},
     link_keys::ShortLink,
     post::PostId,
 };
-use ourspace_protocol::{
-    account::Account,
-    time::{MAX_MILLIS, Millis},
-};
+use ourspace_protocol::{account::Account, time::MAX_MILLIS};
 use ourspace_store::{EntryKind, Selection};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{
     CommunityError,
@@ -24,15 +20,12 @@ use super::{
     keys::Rotation,
     view::{ChatEntry, PostingMode},
 };
-use crate::people::links::ManagedLink;
+use crate::publishing::clearance::Heard;
 
 type Result<T> = std::result::Result<T, CommunityError>;
 
-/// How long a link that admits nobody new stays open, so that its last uses reach a moderator.
-const LATE_USES: Millis = 86_400_000;
-
 /// A change to a community. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CommunityChange {
     /// Its name.
@@ -48,7 +41,7 @@ pub struct CommunityChange {
 }
 
 /// A moderator's decision about an account or a post.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Decision {
     Appoint(Account),
     Dismiss(Account),
@@ -116,7 +109,8 @@ impl Editor<'_, '_> {
     }
 
     /// A decision that lists what to keep would void the entries that this device has yet to fetch.
-    fn require_history(&self) -> Result<()> {
+    pub(super) fn require_history(&self) -> Result<()> {
+        self.need(Heard::Everything);
         match self.membership()?.backfill {
             Some(_) => Err(CommunityError::NoHistory),
             None => Ok(()),
@@ -177,17 +171,20 @@ impl Editor<'_, '_> {
 
     /// In a private community a ban also ends every link, since the banned member may have one.
     fn ban(&mut self, account: Account, erase: bool) -> Result<()> {
-        let state = self.state()?;
-        if !erase || state.is_private() {
-            self.require_history()?;
-        }
-        if state.is_private() {
+        self.require_history()?;
+        if self.state()?.is_private() {
             self.close_all_links()?;
         }
         let mut kept = self
             .ledger
             .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
-        kept.retain(|one| !erase && one.entry.content.body.is_item());
+        kept.retain(|one| one.entry.content.body.is_item());
+        if erase && !kept.is_empty() {
+            // The ban alone would hide them only while it lasts.
+            let posts = BTreeSet::from_iter(kept.drain(..).filter_map(|one| one.entry.post()));
+            let remove = |(account, item)| Body::Remove { account, item };
+            self.decide_all(posts.into_iter().map(remove).collect())?;
+        }
         let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
         let bans = keep.into_iter().map(|keep| Body::Ban { account, keep });
         self.sign_with_new_keys(self.decisions(bans.collect())?)
@@ -264,67 +261,5 @@ impl Editor<'_, '_> {
             .for_each(|one| one.access = Some(access.clone()));
         self.sign(link)?;
         self.grant(&[access.key].into())
-    }
-
-    /// Ends the links that the user has revoked, and those that have admitted nobody new for a while. Their users
-    /// stay members, so this device must have seen their uses.
-    pub(crate) fn close_links(&mut self) -> Result<()> {
-        let state = self.state()?;
-        if !state.is_moderator(self.own) {
-            return Ok(());
-        }
-        let late = self.ledger.now.saturating_sub(LATE_USES);
-        let mut rotation = Rotation::WhenDue;
-        for terms in state.links.clone().into_values() {
-            let row = self
-                .ledger
-                .writer
-                .private()
-                .document::<ManagedLink>(&terms.id)?;
-            let uses = Selection::Uses(terms.key);
-            let is_used_up = self.ledger.count(&uses)? >= terms.limit() as usize
-                && self
-                    .ledger
-                    .select(&uses)?
-                    .iter()
-                    .all(|one| one.entry.date < late);
-            let is_revoked = row.is_some_and(|row| row.revoked.is_some());
-            if is_revoked {
-                rotation = Rotation::Now;
-            }
-            if is_revoked || is_used_up || terms.expires < late {
-                self.close_link(terms.key)?;
-            }
-        }
-        self.share_keys(rotation)
-    }
-
-    pub(crate) fn close_all_links(&mut self) -> Result<()> {
-        let links = Vec::from_iter(self.state()?.links.keys().copied());
-        links.into_iter().try_for_each(|link| self.close_link(link))
-    }
-
-    /// Admits a link's users, and revokes it. A private community admits only those whom it lists.
-    fn close_link(&mut self, link: Account) -> Result<()> {
-        let mut members = BTreeSet::<MessageId>::new();
-        if self.state()?.is_private() {
-            let mut all = self.member_key_entries()?;
-            all.retain(|one| one.content.pass.is_some_and(|pass| pass.link == link));
-            members.extend(
-                all.iter()
-                    .map(|one| member_tag(self.id, one.author, one.content.salt)),
-            );
-        } else {
-            for one in self.ledger.select(&Selection::Uses(link))? {
-                if let Body::Use { tag } = one.entry.content.body {
-                    members.insert(tag);
-                }
-            }
-        }
-        let members = Vec::from_iter(members);
-        let admissions = members.chunks(MAX_LISTED).map(|some| Body::Admit {
-            members: some.to_vec(),
-        });
-        self.decide_all(admissions.chain([Body::Revoke { link }]).collect())
     }
 }

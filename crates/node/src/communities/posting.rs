@@ -37,10 +37,11 @@ fn stored_files<'i>(item: &'i Item, keys: &'i FileKeys) -> impl Iterator<Item = 
 
 impl Editor<'_, '_> {
     /// Publishes a new item. Like a public one, it is published once for each idempotency key, and a like once.
+    /// An item that has to wait leaves its files in `stage`.
     pub(crate) fn post(
         &mut self,
         draft: Draft,
-        stage: Option<Stage<'_>>,
+        stage: &mut Option<Stage<'_>>,
         keys: &FileKeys,
     ) -> Result<(ItemId, bool)> {
         let writer = self.ledger.writer;
@@ -71,7 +72,7 @@ impl Editor<'_, '_> {
             }
         }
         let feed = writer.feed(self.own)?;
-        item.id = compose::fresh_id(&feed)?;
+        item.id = (self.clearance.action).map_or_else(|| compose::fresh_id(&feed), Ok)?;
         if item.kind.is_post() && item.labels.language.is_none() {
             item.labels.language = feed.profile()?.language.value;
         }
@@ -79,7 +80,8 @@ impl Editor<'_, '_> {
         if item.kind.is_post() && self.presence()?.0 == Presence::Left {
             self.set_presence(Presence::Quiet)?;
         }
-        stage.map_or(Ok(()), |stage| writer.keep(stage))?;
+        self.clearance.require(self.needed())?;
+        stage.take().map_or(Ok(()), |stage| writer.keep(stage))?;
         for (cid, size) in stored_files(&item, keys) {
             private.note_community_file(&self.ledger.row, cid, size)?;
         }

@@ -93,3 +93,9 @@ pub(crate) fn has_unsent(
     }
     Ok(false)
 }
+
+/// Whether one of the user's mirrors has refused an entry or a file of this device's.
+pub(crate) fn has_rejected(private: Private<'_>, peer: &str) -> Result<bool, StoreError> {
+    let all = HolderState::load(private, peer)?.progress;
+    Ok(all.values().any(|one| one.rejection.is_some()))
+}

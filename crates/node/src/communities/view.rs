@@ -225,6 +225,9 @@ pub(crate) fn community(
         .max_by_key(Entry::version);
     let mut holders = private.documents::<HolderState>()?;
     holders.retain(|one| one.is_reachable && one.progress.contains_key(&row.id));
+    let rejection = |one: &HolderState| one.progress.get(&row.id)?.rejection;
+    let is_dropped = |one: &mut HolderState| rejection(one) == Some(Rejection::Dropped);
+    let was_dropped = holders.extract_if(.., is_dropped).count() > 0 && holders.is_empty();
     let mut view = CommunityView {
         id: row.id.peer(),
         name: membership.shared.name.clone(),
@@ -253,9 +256,8 @@ pub(crate) fn community(
         has_history: membership.backfill.is_none(),
         holders: holders.len(),
         unsent: private.count_community_entries(row, &Selection::Local(row.delivered))?,
-        rejection: holders
-            .iter()
-            .find_map(|one| one.progress.get(&row.id)?.rejection),
+        rejection: (holders.iter().find_map(rejection))
+            .or(was_dropped.then_some(Rejection::Dropped)),
         held: 0,
     };
     let Some(state) = state else {

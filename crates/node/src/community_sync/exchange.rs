@@ -3,7 +3,10 @@
 //! A device sends its own entries and reads the holder's log. Comparing checksums repairs all else: it fills a new
 //! mirror, carries entries from one holder to another, and exposes one that withholds.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 use ourspace_e2ee::{community::Entry, group::GroupId};
 use ourspace_protocol::{
@@ -12,7 +15,7 @@ use ourspace_protocol::{
     host::{
         Blob, Refusal,
         call::{AnonymousCall, Reply},
-        community::{Action, EntryId, MAX_IDS, Response, STATE_BUCKET, Summary},
+        community::{Action, EntryId, MAX_IDS, Rejection, Response, STATE_BUCKET, Summary},
         invitation::Denial,
     },
     time::Millis,
@@ -22,6 +25,7 @@ use ourspace_store::{ChangeScope, CommunityRow, Selection, StoreError, StoredEnt
 use super::peers::Holder;
 use crate::{
     communities::{
+        keys::Rotation,
         ledger::{Ledger, MAX_BYTES, Signed},
         membership::{Backfill, Membership},
         progress::{HolderState, Progress},
@@ -29,6 +33,7 @@ use crate::{
     },
     handle::Node,
     hosting::{HostError, client::link_client::CALL_TIMEOUT},
+    publishing::clearance::Heard,
 };
 
 pub(super) type Result<T> = std::result::Result<T, HostError>;
@@ -169,7 +174,11 @@ impl Exchange<'_> {
             return Ok(None);
         };
         let all = HolderState::load(private, &self.holder.address.peer)?.progress;
-        let progress = all.get(&self.id).copied().unwrap_or(Progress {
+        // A holder that had dropped the community starts afresh.
+        let known = all
+            .get(&self.id)
+            .filter(|one| one.rejection != Some(Rejection::Dropped));
+        let progress = known.copied().unwrap_or(Progress {
             sent: row.delivered,
             ..Progress::default()
         });
@@ -253,7 +262,8 @@ impl Exchange<'_> {
         } else if membership.keys.owes_key && progress.has_state {
             self.node.communities().introduce(self.id)?;
         } else if summary.is_some_and(|one| one.sum == row.sum && row.sum != 0) {
-            return self.agree(&membership, &row, progress, !unsent.is_empty());
+            self.agree(&membership, &row, progress, !unsent.is_empty())?;
+            return self.maintain();
         } else if self.remote.is_new_holder(&row) {
             self.compare(&row).await?;
         } else if !unsent.is_empty() && summary.is_some() {
@@ -271,10 +281,44 @@ impl Exchange<'_> {
             .is_due(COMPARE_DELAY, self.node.now(), self.wake)
         {
             self.compare(&row).await?;
+            // An entry that the holder refuses must not hold up new keys.
+            self.maintain()?;
         } else {
             return Ok(false);
         }
         Ok(true)
+    }
+
+    /// Fetches what is `wanted` of the entries behind the holder's summary, and returns how far that has come.
+    pub(super) async fn hear(&mut self, wanted: Heard, deadline: Instant) -> Result<Heard> {
+        let mut has_compared = false;
+        while let Some((stored, summary)) = self.load()?.zip(self.remote.summary) {
+            let Stored {
+                membership,
+                row,
+                progress,
+                unsent,
+            } = stored;
+            if summary.sum == row.sum {
+                self.agree(&membership, &row, progress, !unsent.is_empty())?;
+                return Ok(Heard::Everything);
+            } else if Instant::now() >= deadline {
+                break;
+            } else if !progress.has_state || summary.last != progress.read {
+                self.read_log(progress).await?;
+            } else if wanted < Heard::Everything {
+                return Ok(Heard::Removals);
+            } else if let Some(backfill) = membership.backfill {
+                if !self.read_history(&row, backfill).await? {
+                    return Ok(Heard::Removals);
+                }
+            } else if std::mem::replace(&mut has_compared, true) {
+                return Ok(Heard::Everything);
+            } else {
+                self.compare(&row).await?;
+            }
+        }
+        Ok(Heard::Nothing)
     }
 
     async fn join(&mut self, entry: Blob) -> Result<()> {
@@ -289,14 +333,14 @@ impl Exchange<'_> {
         })
     }
 
-    /// Both sides have the same entries. Returns whether this device has added one since.
+    /// Notes that both sides have the same entries.
     fn agree(
         &mut self,
         membership: &Membership,
         row: &CommunityRow,
         old: Progress,
         has_unsent: bool,
-    ) -> Result<bool> {
+    ) -> Result<()> {
         self.remote.comparison = Retry::default();
         let progress = Progress {
             read: self.remote.summary.unwrap_or_default().last,
@@ -317,12 +361,17 @@ impl Exchange<'_> {
                 self.save(ledger, progress)
             })?;
         }
+        Ok(())
+    }
+
+    /// Signs what is due once this device has the holder's entries. Returns whether it has any to send.
+    fn maintain(&mut self) -> Result<bool> {
         let now = self.node.now();
         if self.remote.maintained.abs_diff(now) < MAINTENANCE_INTERVAL {
             return Ok(false);
         }
         self.remote.maintained = now;
-        if let Err(error) = self.node.communities().maintain(self.id, true) {
+        if let Err(error) = self.node.communities().maintain(self.id, Rotation::WhenDue) {
             tracing::debug!(%error, "could not maintain a community");
         }
         Ok(self.load()?.is_some_and(|stored| !stored.unsent.is_empty()))

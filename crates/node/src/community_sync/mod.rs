@@ -4,12 +4,14 @@
 //! peers      the peers that a device syncs them with
 //! sync       the session with one of those
 //! exchange   the exchange of one community's entries in it
+//! hear       asks all of them before something is encrypted, or someone is shut out
 //! files      the exchange of files
 //! serve      the answers to other devices
 //! ```
 
 mod exchange;
 mod files;
+mod hear;
 pub(crate) mod peers;
 mod serve;
 pub(crate) mod sync;

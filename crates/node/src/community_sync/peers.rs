@@ -12,6 +12,7 @@ use crate::{
     community_sync::Result,
     handle::Communities,
     hosting::{HostCall, MirrorAddress, NodeAddresses, client},
+    identity::device_trust,
 };
 
 /// A peer that may keep some of the user's communities.
@@ -22,6 +23,8 @@ pub(crate) struct Holder {
     pub(crate) is_own: bool,
     /// For a member's node: the account by which it can be found.
     pub(crate) account: Option<Account>,
+    /// The member who has announced it, if it is neither in the user's link nor their own.
+    pub(crate) announcer: Option<Account>,
     pub(crate) communities: BTreeSet<GroupId>,
 }
 
@@ -34,17 +37,19 @@ fn holder<'m>(all: &'m mut BTreeMap<String, Holder>, peer: &str) -> &'m mut Hold
         },
         is_own: false,
         account: None,
+        announcer: None,
         communities: BTreeSet::new(),
     })
 }
 
 impl Communities<'_> {
     /// The user's mirrors and other devices, the peers in their links, and the announced holders, by peer ID.
-    pub(crate) fn holders(self) -> Result<BTreeMap<String, Holder>> {
+    /// With an ID, only those of that community.
+    pub(crate) fn holders(self, only: Option<GroupId>) -> Result<BTreeMap<String, Holder>> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let mut memberships = private.documents::<Membership>()?;
-        memberships.retain(|one| one.denial.is_none());
+        memberships.retain(|one| one.denial.is_none() && only.is_none_or(|id| id == one.id));
         let mut all = BTreeMap::new();
         for one in &memberships {
             for address in &one.shared.addresses {
@@ -62,6 +67,11 @@ impl Communities<'_> {
                         .address
                         .reported
                         .extend_from_slice(announced.addresses);
+                    holder.announcer = holder
+                        .address
+                        .trusted
+                        .is_empty()
+                        .then_some(announced.account);
                     holder.account = announced.addresses.is_empty().then_some(announced.account);
                     holder.communities.insert(one.id);
                 }
@@ -71,8 +81,17 @@ impl Communities<'_> {
         let joined = BTreeSet::from_iter(joined.map(|one| one.id));
         let mut hosts = client::hosts(&reader)?;
         hosts.retain(|host| host.is_usable());
+        let own = self.0.account();
+        let devices = device_trust::devices(private, own, device_trust::epoch(private, own)?)?;
+        let (current, revoked): (Vec<_>, Vec<_>) =
+            (private.device_peers()?.into_iter()).partition(|(one, _)| devices.contains_key(one));
+        for (_, peer) in revoked {
+            if current.iter().all(|(_, other)| *other != peer) {
+                all.remove(&peer);
+            }
+        }
         if !IN_BROWSER && !joined.is_empty() && hosts.is_empty() {
-            for (_, peer) in private.device_peers()? {
+            for (_, peer) in current {
                 holder(&mut all, &peer).communities.extend(&joined);
             }
         }
@@ -80,7 +99,7 @@ impl Communities<'_> {
             if !joined.is_empty() || !HolderState::load(private, &host.peer)?.kept.is_empty() {
                 let holder = holder(&mut all, &host.peer);
                 holder.address = host.address();
-                holder.is_own = true;
+                (holder.is_own, holder.announcer) = (true, None);
                 holder.communities.extend(&joined);
             }
         }
@@ -95,7 +114,7 @@ impl Communities<'_> {
 
     /// The holders of one community, the most promising first.
     pub(super) fn holders_of(self, id: GroupId) -> Vec<Holder> {
-        let mut all = Vec::from_iter(self.holders().unwrap_or_default().into_values());
+        let mut all = Vec::from_iter(self.holders(Some(id)).unwrap_or_default().into_values());
         all.retain(|holder| holder.communities.contains(&id));
         let is_reachable = |holder: &Holder| {
             let reader = self.0.home().store().read()?;

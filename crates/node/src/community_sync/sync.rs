@@ -7,7 +7,7 @@ use ourspace_protocol::{
     host::{
         Refusal,
         call::{AnonymousCall, Reply, SignedCall},
-        community::{Summary, Watch},
+        community::{Rejection, Summary, Watch},
     },
     time::Millis,
 };
@@ -17,7 +17,10 @@ use super::{
     peers::Holder,
 };
 use crate::{
-    communities::{membership::Membership, progress::HolderState},
+    communities::{
+        membership::Membership,
+        progress::{HolderState, Progress},
+    },
     handle::Communities,
     hosting::{HostError, client::link_client::CALL_TIMEOUT},
 };
@@ -103,7 +106,7 @@ impl Communities<'_> {
                 result => result,
             };
             match result {
-                Err(_) if exchange.remote.is_missing => {}
+                Err(_) if exchange.remote.is_missing => self.note_dropped(holder, id)?,
                 result => result?,
             }
             let row = self.0.home().store().read()?.private()?.community(id)?;
@@ -114,6 +117,24 @@ impl Communities<'_> {
             }));
         }
         Ok(watches)
+    }
+
+    /// Notes that a holder no longer has a community that this device has synced with it.
+    fn note_dropped(self, holder: &Holder, id: GroupId) -> Result<()> {
+        let peer = &holder.address.peer;
+        let known = HolderState::load(self.0.home().store().read()?.private()?, peer)?;
+        let rejection = Some(Rejection::Dropped);
+        let Some(old) = (known.progress.get(&id)).filter(|old| old.rejection != rejection) else {
+            return Ok(());
+        };
+        let progress = Progress { rejection, ..*old };
+        self.0.home().write(|writer| {
+            Ok::<_, HostError>(HolderState::update(writer.private(), peer, |one| {
+                one.progress.insert(id, progress);
+            })?)
+        })?;
+        self.0.refresh_clients();
+        Ok(())
     }
 
     /// Tells one of the user's mirrors which communities to keep, unless it knows. Returns whether it was told.

@@ -45,7 +45,9 @@ handles! {
     directory: Directory,
     /// Friends and audiences.
     friends: Friends,
-    /// What waits for review after a restore.
+    /// Asks this device's sources before something is encrypted, or someone is shut out.
+    gate: Gate,
+    /// What waits to be sent.
     held: HeldItems,
     /// The mirrors that this device uses.
     hosts: Hosts,

@@ -21,6 +21,7 @@ use crate::{
     foreign::runtime::Runtime,
     home::{Home, HomeError},
     people::moderation::block_lists,
+    publishing::clearance::Clearance,
     reading::read::ReadError,
     sync::{
         connectivity::Invite,
@@ -39,6 +40,10 @@ pub struct Node {
     pub(crate) password_attempts: Arc<RateLimit>,
     pub(crate) foreign: Arc<Runtime>,
     pub(crate) uploads: Arc<Uploads>,
+    /// What the sources have answered for the calls on this handle.
+    pub(crate) clearance: Option<Clearance>,
+    /// Whether those calls go ahead without an answer.
+    pub(crate) is_anyway: bool,
 }
 
 impl fmt::Debug for Node {
@@ -68,6 +73,8 @@ impl Node {
             password_attempts: Arc::default(),
             foreign: Arc::default(),
             uploads: Arc::default(),
+            clearance: None,
+            is_anyway: false,
         }
     }
 
@@ -115,6 +122,11 @@ impl Node {
         heads
             .newest()
             .map_or(now, |head| head.record().timestamp.max(peers).min(now))
+    }
+
+    /// The current time, as far as a peer confirms it. Only that is a reason to delete what has expired.
+    pub(crate) fn confirmed_time(&self) -> Option<Millis> {
+        Some(self.daemon().peer_time()?.min(self.now()))
     }
 
     /// A consistent view of the store, with the user's mutes and block lists.

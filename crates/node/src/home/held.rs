@@ -3,9 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
-use ourspace_store::{Private, StoreError, Writer};
-use serde::Deserialize;
+use ourspace_protocol::{
+    account::Account,
+    feed::model::ItemId,
+    hash::sha256,
+    time::{Millis, parse_rfc3339},
+};
+use ourspace_store::{Document, Private, StoreError, Writer};
+use serde::{Deserialize, Serialize};
 
 /// The setting with the times at which drafts are published.
 pub(crate) const SCHEDULED_DRAFTS: &str = "drafts.schedule";
@@ -19,10 +24,57 @@ pub(crate) const SENT_REQUESTS: &str = "chat.request/";
 pub(crate) const REACHED: &str = "node.reached";
 /// Present while the feed may have envelopes with held messages, with the timestamp of that feed.
 pub(crate) const WITHDRAW: &str = "held.withdraw";
-/// The `problem` of a scheduled post that is due, but waits until this device has caught up.
-pub(crate) const WAITING: &str = "waiting to hear from your mirror or another of your devices, in case you have removed a friend there";
 const DRAFTS: &str = "held.drafts";
 const PAYMENTS: &str = "held.payments";
+
+/// An action that waits for a source. `waiting` defines the actions.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Queued<Action> {
+    /// Its ID in the list. A new post keeps it.
+    pub(crate) id: ItemId,
+    /// When it was queued. No two in the queue have the same date.
+    pub(crate) date: Millis,
+    /// Whether it waits for the user instead, after a restore or a failure.
+    pub(crate) is_held: bool,
+    /// Why the last attempt has failed.
+    pub(crate) problem: Option<String>,
+    pub(crate) scope: Scope,
+    pub(crate) action: Action,
+}
+
+/// The people whom an action is encrypted for, or from among whom it shuts someone out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Scope {
+    Friends,
+    Community(ourspace_e2ee::group::GroupId),
+}
+
+/// A row of the queue, whatever its action is.
+pub(crate) type AnyQueued = Queued<serde_json::Value>;
+
+impl<Action: Serialize + serde::de::DeserializeOwned> Document for Queued<Action> {
+    const TABLE: &'static str = "waiting_action";
+
+    fn id(&self) -> [u8; 32] {
+        queue_key(self.id)
+    }
+}
+
+pub(crate) fn queue_key(id: ItemId) -> [u8; 32] {
+    sha256(&id.0)
+}
+
+/// The times for which drafts were scheduled. A backup has the drafts, but not the schedule.
+fn planned_drafts(private: Private<'_>) -> Result<BTreeMap<ItemId, Millis>, StoreError> {
+    #[derive(Deserialize)]
+    struct Draft {
+        id: ItemId,
+        publish_at: Option<String>,
+    }
+    let planned = |one: Draft| Some((one.id, parse_rfc3339(&one.publish_at?)?));
+    Ok(private.drafts()?.into_iter().filter_map(planned).collect())
+}
 
 /// Holds the scheduled articles and pending payments, and what else was queued up to a time.
 pub(crate) fn hold(writer: &Writer<'_>, own: Account, until: Millis) -> Result<(), StoreError> {
@@ -35,7 +87,11 @@ pub(crate) fn hold(writer: &Writer<'_>, own: Account, until: Millis) -> Result<(
     for to in messages.iter().filter_map(|one| one.peer.account()) {
         cancel_request(writer, to)?;
     }
-    let mut all = drafts(private)?;
+    for mut one in private.documents::<AnyQueued>()? {
+        one.is_held |= one.date <= until;
+        private.put_document(&one)?;
+    }
+    let mut all = planned_drafts(private)?;
     all.append(&mut writer.setting(SCHEDULED_DRAFTS)?.unwrap_or_default());
     writer.remove_setting(SCHEDULED_DRAFTS)?;
     writer.put_setting(DRAFTS, &all)?;
@@ -58,22 +114,6 @@ pub(crate) fn cancel_request(writer: &Writer<'_>, to: Account) -> Result<(), Sto
 /// The held drafts, with the times that they were scheduled for.
 pub(crate) fn drafts(private: Private<'_>) -> Result<BTreeMap<ItemId, Millis>, StoreError> {
     Ok(private.setting(DRAFTS)?.unwrap_or_default())
-}
-
-/// The posts for friends that are [`WAITING`], with the times at which they were due.
-pub(crate) fn waiting_posts(private: Private<'_>) -> Result<Vec<(ItemId, Millis)>, StoreError> {
-    #[derive(Deserialize)]
-    struct Draft {
-        problem: Option<String>,
-    }
-    let schedule: BTreeMap<ItemId, Millis> = private.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
-    let mut waiting = Vec::new();
-    for (id, due) in schedule {
-        let problem = private.draft::<Draft>(id)?.and_then(|one| one.problem);
-        waiting.extend((problem.as_deref() == Some(WAITING)).then_some((id, due)));
-    }
-    waiting.sort_by_key(|(_, due)| *due);
-    Ok(waiting)
 }
 
 pub(crate) fn release_draft(writer: &Writer<'_>, id: ItemId) -> Result<(), StoreError> {

@@ -19,11 +19,6 @@ use crate::{
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
     /// Another of the user's devices has announced changes that no node within reach has.
-    #[error(
-        "another of your devices has changes that have not arrived here, and may have removed a friend; nothing was \
-         sent. Start that device, revoke it if it is lost, or use the app, which can send this anyway"
-    )]
-    MissingChanges,
     #[error(transparent)]
     Store(#[from] StoreError),
     #[error(transparent)]

@@ -9,7 +9,6 @@ use ourspace_protocol::{
 use ourspace_store::{Private, Selection};
 
 use super::{InvitationError, InvitationState, LinkOptions, Progress, Result, guest_code};
-use crate::handle::offload::offload;
 use crate::{
     communities::{
         CommunityError, CommunityView, MemberState,
@@ -17,9 +16,14 @@ use crate::{
         ledger,
         membership::{self, Membership, id_of},
     },
-    handle::Invitations,
+    handle::{Invitations, offload::offload},
+    home::held::Scope,
     people::{friends::FriendError, links::ManagedLink},
-    publishing::attach,
+    publishing::{
+        attach,
+        clearance::{Clearance, Heard},
+    },
+    waiting::{self, Action},
 };
 
 impl Invitations<'_> {
@@ -134,8 +138,8 @@ impl Invitations<'_> {
 
     /// Revokes in their community the links that are marked as revoked, and returns whether that is done.
     ///
-    /// A revocation keeps only the members whom this device has seen join, so it first syncs with a holder. If none is
-    /// within reach, the running node revokes later.
+    /// A revocation keeps only the members whom this device has seen join, so it first asks the holders. If none
+    /// answers, it waits at the gate.
     pub(super) async fn close_community_links(
         self,
         id: GroupId,
@@ -163,10 +167,21 @@ impl Invitations<'_> {
             .map_err(InvitationError::Community)?
             .is_empty();
         if links.iter().all(is_only_here) && !has_mirrors {
-            let closed = communities.edit(id, |editor| editor.close_links());
+            let clearance = Clearance::new(Scope::Community(id), Heard::Everything);
+            let closed = communities.edit_with(clearance, |editor| editor.close_links(None));
             return closed.map(|()| true).map_err(InvitationError::Community);
         }
-        Ok(Box::pin(communities.sync_now(id, is_done)).await)
+        let close = async {
+            communities.edit(id, |editor| waiting::track_revocations(editor, None))?;
+            self.0.gate().flush(self.0.gate().ask_holders(id).await?)
+        };
+        Box::pin(close).await.map_err(InvitationError::Community)?;
+        let queue = waiting::due(
+            self.0.home().store().read()?.private()?,
+            Scope::Community(id),
+        )?;
+        let is_signed = queue.iter().all(|one| one.action != Action::Revoke);
+        Ok(is_signed && Box::pin(communities.sync_now(id, is_done)).await)
     }
 
     /// Makes a link for the Join button of a community's web pages, or revokes it. `link` is the node's invite link.

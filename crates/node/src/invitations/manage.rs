@@ -1,6 +1,6 @@
 //! The open links: listing and revoking them, and answering those who use them.
 
-use std::collections::BTreeMap;
+use std::{cell::LazyCell, collections::BTreeMap};
 
 use ourspace_protocol::{
     account::Account,
@@ -13,9 +13,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{InvitationError, Result};
-use crate::handle::offload::offload;
 use crate::{
-    handle::{Invitations, daemon::Wake},
+    handle::{Invitations, daemon::Wake, offload::offload},
     identity::device_key_of,
     messages::{
         ChatError, ChatState,
@@ -348,13 +347,16 @@ impl Invitations<'_> {
                 .into_iter()
                 .for_each(|account| node.daemon().find(account, Vec::new()));
         }
+        let time = || node.confirmed_time().unwrap_or(0);
         if links::has_tasks(
             node.home().store().read()?.private()?,
             node.account(),
             node.now(),
+            time,
         )? {
             let now = node.safe_time();
-            self.write(|home, writer| Ok(links::run_tasks(home, writer, now)?))?;
+            let time = time();
+            self.write(|home, writer| Ok(links::run_tasks(home, writer, now, time)?))?;
         }
         if friends::invitations::send_answers(node.home(), || node.safe_time())? {
             node.daemon().wake(Wake::Changed);
@@ -364,18 +366,22 @@ impl Invitations<'_> {
 
     fn tidy(self) -> Result<()> {
         let now = self.0.now();
+        // A clock that is ahead must not delete a link.
+        let confirmed = LazyCell::new(|| self.0.confirmed_time().unwrap_or(0));
+        let has_ended = |link: &ManagedLink| link.has_ended(now) && link.has_ended(*confirmed);
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let mut links = Vec::new();
         for link in private.documents::<ManagedLink>()? {
             let is_due =
-                link.has_ended(now) || link.revoked.is_none() && self.is_void(private, &link)?;
+                has_ended(&link) || link.revoked.is_none() && self.is_void(private, &link)?;
             links.extend(is_due.then_some(link));
         }
         let mut accepted = Vec::new();
         for link in private.documents::<AcceptedLink>()? {
             let is_done = link.mirrors.is_empty() && self.has_admitted(private, &link)?;
-            accepted.extend((is_done || link.ends < now).then_some(link.id));
+            accepted
+                .extend((is_done || link.ends < now && link.ends < *confirmed).then_some(link.id));
         }
         drop(reader);
         if links.is_empty() && accepted.is_empty() {
@@ -384,7 +390,7 @@ impl Invitations<'_> {
         self.write(|_, writer| {
             let private = writer.private();
             for link in &links {
-                match link.has_ended(now) {
+                match has_ended(link) {
                     true => private.remove_document::<ManagedLink>(&link.terms.id)?,
                     false => ManagedLink::update(private, &link.terms.id, |link| link.revoke(now))?,
                 }

@@ -394,7 +394,7 @@ fn head(input: &mut (impl Read + Seek)) -> Result<Vec<u8>, MediaError> {
 }
 
 /// Reads a whole image, stopping one byte past the limit so that an oversized one is rejected.
-pub(crate) fn whole(input: impl Read) -> Result<Vec<u8>, AttachError> {
+pub fn whole(input: impl Read) -> Result<Vec<u8>, AttachError> {
     let mut bytes = Vec::new();
     let mut limited = input.take(PICTURE_BYTES + 1);
     limited.read_to_end(&mut bytes).map_err(MediaError::Read)?;

@@ -14,7 +14,7 @@ use serde::Deserialize;
 use super::polls;
 
 /// A new event, or a change to one. Absent fields stay as they are.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct EventChange {
     /// A new event needs one.

@@ -3,6 +3,7 @@
 //! Everything signed goes through [`publish`](publish::publish), the single write path of a feed.
 
 pub mod attach;
+pub(crate) mod clearance;
 pub mod compose;
 pub mod events;
 pub mod import;

@@ -91,6 +91,9 @@ pub enum PublishError {
         "this data directory was restored from a backup, and your node is still checking for newer posts so that none are lost. Leave it running (`ourspace`) and online, then try again; this usually takes under a minute. If you are sure there are none, run `ourspace publish --as-here`"
     )]
     Behind,
+    /// It has to wait until this device has asked its sources.
+    #[error("this device has yet to hear from a mirror or another node; keep it online")]
+    Unheard,
     /// Signing failed.
     #[error(transparent)]
     Signer(#[from] SignerError),

@@ -155,7 +155,9 @@ pub(crate) fn bring_back(saved: &TempDir, is_image: bool, daemon: Arc<dyn Daemon
             .unwrap();
     }
     User {
-        node: Node::new(Arc::new(Home::open(&path).unwrap()), daemon).unwrap(),
+        node: Node::new(Arc::new(Home::open(&path).unwrap()), daemon)
+            .unwrap()
+            .anyway(true),
         folder,
     }
 }

@@ -75,7 +75,10 @@ impl User {
     }
 
     pub(crate) fn of(Setup { folder, home }: Setup) -> Self {
-        let node = Node::new(Arc::new(home), Arc::new(Clock)).unwrap();
+        // These nodes have no network, and the tests carry the feeds between them.
+        let node = Node::new(Arc::new(home), Arc::new(Clock))
+            .unwrap()
+            .anyway(true);
         Self { node, folder }
     }
 
@@ -95,7 +98,7 @@ impl User {
             let attachment = composer.attacher().add(Cursor::new(file), "", false);
             draft.attachments.push(attachment?);
         }
-        Ok((self.account(), composer.publish(draft)?.id))
+        Ok((self.account(), composer.publish(draft)?.done().unwrap().id))
     }
 
     pub(crate) fn write(&self, audience: &str, text: &str, files: &[&[u8]]) -> PostId {

@@ -9,13 +9,9 @@ use std::{
 };
 
 use clap::Args;
-use ourspace_daemon::{adapters::doh_servers, catch_up, control::Remote, net};
-use ourspace_node::{
-    Home, HomeError, account,
-    api::{NOT_CAUGHT_UP, Node, Otherwise},
-    home::running,
-};
-use ourspace_platform::{fs::data_dir, task::block_on};
+use ourspace_daemon::{adapters::doh_servers, control::Remote, net};
+use ourspace_node::{Home, HomeError, account, api::Node};
+use ourspace_platform::fs::data_dir;
 use ourspace_protocol::time::{Millis, rfc3339};
 use zeroize::Zeroizing;
 
@@ -129,31 +125,6 @@ impl Context {
             Arc::new(self.open_reader()?),
             self.daemon.clone(),
         )?)
-    }
-
-    /// Fetches the changes of the user's other devices before something is encrypted for friends. Returns a warning
-    /// if none was within reach. The command must not hold the write lock.
-    pub(crate) fn catch_up(&self) -> Result<Option<&'static str>, Failure> {
-        let node = self.read_only_node()?;
-        let feed = node.own_feed();
-        let has_caught_up = if running::address(&self.home).is_none() && feed.has_source()? {
-            drop(node);
-            catch_up::with_temporary_node(&self.home).unwrap_or_else(|error| {
-                tracing::debug!(%error, "could not start a node to catch up");
-                Ok(false)
-            })?
-        } else {
-            block_on(feed.catch_up(Otherwise::Send))?
-        };
-        Ok((!has_caught_up).then_some(NOT_CAUGHT_UP))
-    }
-
-    /// Like [`catch_up`](Self::catch_up), but prints the warning.
-    pub(crate) fn catch_up_or_warn(&self) -> Result<(), Failure> {
-        if let Some(warning) = self.catch_up()? {
-            self.output.say(format_args!("warning: {warning}"));
-        }
-        Ok(())
     }
 
     /// Tells a running daemon what the API has changed. Drop the [`Node`] first.

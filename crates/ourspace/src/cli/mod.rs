@@ -4,6 +4,7 @@ pub(crate) mod browser;
 pub(crate) mod commands;
 pub(crate) mod context;
 pub(crate) mod format;
+mod gate;
 pub(crate) mod git_remote;
 pub(crate) mod help;
 pub(crate) mod hints;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::{
     chain::{list, text},
     messages::direct::{second_device, without_tox},
-    nodes::until,
+    nodes::{Node, until},
     observed::containing,
     owner, schema,
     served::{Guest, Program},
@@ -167,6 +167,9 @@ fn a_restored_draft_keeps_its_image_and_waits_for_a_new_schedule() {
     let drafts = restored.json(&["drafts"]);
     schema::holds("drafts", &drafts);
     assert_eq!(drafts[0]["scheduled"], false);
+    assert_eq!(restored.json(&["held"])["items"][0]["id"], id);
+    let problems = restored.json(&["status"])["problems"].take();
+    assert!(list(&problems).contains(&json!("held_items")));
     restored.run(&["drafts", "publish", id]).ok();
     assert_eq!(
         restored.json(&["show", id])[0]["attachments"][0]["alt"],
@@ -179,7 +182,7 @@ fn a_restored_draft_keeps_its_image_and_waits_for_a_new_schedule() {
 fn a_missed_schedule_is_published_once_at_the_next_start_of_two_devices() {
     let first = without_tox(Shell::new());
     let mut devices = [second_device(&first), first];
-    devices.iter_mut().for_each(crate::nodes::Node::kill);
+    devices.iter_mut().for_each(Node::kill);
     let due = jiff::Timestamp::now() + jiff::SignedDuration::from_secs(8);
     for device in &devices {
         write(&device.shell, "a.md", "# On time");
@@ -231,4 +234,37 @@ fn concurrent_edits_are_both_kept_and_drafts_need_their_scope() {
     assert!(publish(id).text().contains("changed elsewhere"));
     assert_eq!(publish(id).status, 201);
     assert_eq!(node.texts(&node.account), ["Editor"]);
+}
+
+#[test]
+fn an_autosave_leaves_the_scheduled_version_alone() {
+    let node = Node::in_process(Shell::new());
+    let app = Guest::enter(&node.app);
+    let due = (jiff::Timestamp::now() + std::time::Duration::from_secs(5)).to_string();
+    let submit = |action: &str, id: &str, words: &str| {
+        let fields = [
+            ("do", action),
+            ("draft", id),
+            ("title", "News"),
+            ("text", words),
+            ("at", &due),
+        ];
+        app.upload(
+            "/articles",
+            &fields.map(|(name, value)| (name, value.as_bytes())),
+        )
+    };
+    assert_eq!(submit("schedule", "", "Ready.").status, 303);
+    let id = node.shell.json(&["drafts"])[0]["id"].take();
+    assert_eq!(submit("autosave", text(&id), "Ready. And ha").status, 303);
+    let published = || node.shell.json(&["timeline"])[0]["content_text"].clone();
+    until("the article", || published().is_string());
+    assert_eq!(published(), "Ready.");
+
+    // The half sentence is not lost either.
+    until("the draft", || {
+        node.shell.json(&["drafts"])[0]["base"].is_number()
+    });
+    node.shell.run(&["drafts", "publish", text(&id)]).ok();
+    assert_eq!(published(), "Ready. And ha");
 }

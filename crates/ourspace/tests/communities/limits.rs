@@ -4,7 +4,10 @@ use std::{fs, thread};
 
 use serde_json::json;
 
-use super::public::{community, found, go_offline, join, link, post, posts, reaches, show};
+use super::{
+    public::{community, found, go_offline, join, link, post, posts, reaches, show},
+    sources::held,
+};
 use crate::{
     chain::text,
     feeds::peers_disk::wav,
@@ -207,6 +210,7 @@ fn a_revoked_device_posts_no_more_and_its_earlier_posts_stay() {
     bob.shell
         .run(&["device", "revoke", &device(&stolen.shell)])
         .ok();
+    until("the revocation", || held(&bob).is_empty());
     post(&bob, id, "After the revocation");
     show(&[&ada], id, &["Before the theft", "After the revocation"]);
     stolen.start();

@@ -4,4 +4,5 @@ mod limits;
 pub(crate) mod private;
 pub(crate) mod public;
 mod scale;
+pub(crate) mod sources;
 mod web;

@@ -33,7 +33,7 @@ pub(crate) fn found(node: &Node) -> String {
 
 /// Waits until a node has what a moderator has seen, whether or not it can decrypt that. The posting mode is not
 /// encrypted, and a change of it follows the rest in the log.
-fn passes(writer: &Node, id: &str, reader: &Node) {
+pub(super) fn passes(writer: &Node, id: &str, reader: &Node) {
     let mode = match community(writer, &["show", id])["posting"] == "members" {
         true => "moderators",
         false => "members",
@@ -166,6 +166,7 @@ fn two_moderators_ban_at_once_and_neither_banned_member_reads_what_follows() {
     }
     ada.stop();
     bob.stop();
+    // Each asks the mirror first, which has neither ban yet.
     community(&ada, &["ban", id, &cy.account]);
     community(&bob, &["ban", id, &dee.account]);
     post(&ada, id, "Not for Cy");

@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use super::{
     private,
     public::{community, found, go_offline, join, post},
+    sources::held,
 };
 use crate::{
     chain::{list, text},
@@ -127,7 +128,9 @@ fn grow(found: fn(&Node) -> String, members: usize, posts: usize) {
             && newest(&ada, id) == json!("New")
     });
     lap("the moderator's return");
-    community(&ada, &["ban", id, &cy.account]);
+    // It waits until she has the whole history.
+    ada.shell.run(&["community", "ban", id, &cy.account]).ok();
+    within(Duration::from_mins(10), "the ban", || held(&ada).is_empty());
     lap("a ban");
     post(&ada, id, "After the ban");
     until("the post after the ban", || {

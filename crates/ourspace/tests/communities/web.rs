@@ -88,7 +88,17 @@ fn a_mirror_shows_a_page_with_a_feed_and_a_join_button_once_it_is_safe_to_turn_o
     let picture = &post_photo(&ada, id, "For the operator");
     let file = format!("{url}{}", text(&picture["attachments"][0]["url"]));
     until("the photo", || get(&file).status == 200);
-    mirror.shell.run(&["host", "remove-file", &file]).ok();
+    // The app asks first, and the link of a post stands for its files, not for its community.
+    let app = Guest::enter(&mirror.app);
+    let linked = format!("{url}#{}", text(&picture["id"]));
+    for (address, question) in [(&url, "a whole community"), (&linked, "files of this post")] {
+        assert!(app.send("/", &[("url", address)]).text().contains(question));
+    }
+    assert_eq!(get(&file).status, 200);
+    assert_eq!(
+        app.send("/", &[("url", &linked), ("sure", "1")]).status,
+        303
+    );
     assert_eq!([get(&file).status, get(&url).status], [404, 200]);
     mirror.shell.run(&["host", "remove-file", &url]).ok();
     // A new link makes its maker ask the mirror again to keep the community.

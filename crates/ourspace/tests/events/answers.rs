@@ -326,3 +326,22 @@ fn an_impossible_event_is_refused_with_its_cause() {
     let post = shell.json(&["post", "No event"]);
     refuses(&shell, &["event", "ics", text(&post["id"])], "not an event");
 }
+
+#[test]
+fn it_is_not_safe_to_turn_off_before_an_answer_has_been_sent() {
+    use crate::communities::public::{found, join, link};
+
+    let mirror = mirror();
+    let mut ada = member_of(&mirror, "Ada");
+    let id = &found(&ada);
+    let url = &link(&ada, id);
+    let rehearsal = &create(&ada.shell, &["--community", id]);
+    let mut bob = member_of(&mirror, "Bob");
+    close_laptop(&mut ada);
+    join(&bob, url);
+    until("the event", || !shown(&bob, rehearsal).is_null());
+    answer(&bob, rehearsal, "going");
+    close_laptop(&mut bob);
+    ada.start();
+    expects(&ada, rehearsal, &[(&bob, "going")]);
+}

@@ -3,3 +3,4 @@
 mod contacts_local_slow;
 mod peers_contacts;
 mod peers_friends;
+pub(crate) mod sources;

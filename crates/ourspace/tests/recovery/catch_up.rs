@@ -12,6 +12,8 @@ use serde_json::{Value, json};
 use super::copies::copy;
 use crate::{
     chain::{list, text},
+    communities::sources::waits,
+    friends::sources::knows_other_device,
     messages::{chats, direct::without_tox},
     mirrors::{
         backups::restore,
@@ -230,86 +232,7 @@ fn a_restore_without_the_account_key() {
     check_row(Way::RestoreWithoutKey, Some("restored_key"), [false; 2]);
 }
 
-#[test]
-fn the_app_holds_a_post_for_friends_until_another_device_answers_and_a_command_warns() {
-    let mut first = owner::node();
-    let bea = owner::node();
-    bea.follow(&first.account, &first);
-    befriend(&first, &bea);
-    let mut second = crate::messages::direct::second_device(&first);
-    second.dial(&bea);
-    let warns = |node: &Node| {
-        let done = node.shell.run(&["post", "--audience", "friends", "Typed"]);
-        done.err.contains("could not check")
-    };
-    until("each other's peer IDs", || {
-        !warns(&first) && !warns(&second)
-    });
-    first.stop();
-    second.kill();
-    second.start();
-    second.dial(&bea);
-    assert!(warns(&second));
-    let app = Guest::enter(&second.app);
-    for post in ["Sent anyway", "Sent later"] {
-        app.upload(
-            "/write",
-            &[("text", post.as_bytes()), ("audience", b"friends")],
-        );
-    }
-    assert!(app.page("/").contains("A friends-only post is waiting"));
-    let held = second.shell.json(&["held"]);
-    let mut items = list(&held["items"]).iter();
-    let item = items.find(|one| one.to_string().contains("Sent anyway"));
-    app.send(
-        "/held",
-        &[("action", "send"), ("id", text(&item.unwrap()["id"]))],
-    );
-    until("the first post", || {
-        reads(&bea, &first.account, "Sent anyway")
-    });
-    assert!(!reads(&second, &first.account, "Sent later"));
-
-    // An edit cannot be held. The app asks, and the API warns.
-    let timeline = second
-        .shell
-        .json(&["timeline", "--account", &first.account]);
-    let id = text(&timeline[0]["id"]);
-    let edit = || app.send(&format!("/edit/{id}"), &[("text", "Edited")]);
-    assert!(edit().text().contains("press the button again"));
-    assert!(!reads(&second, &first.account, "Edited"));
-    assert_eq!(edit().status, 303);
-    assert!(reads(&second, &first.account, "Edited"));
-    let program = Program::new(&app, &[("name", "test"), ("writes", "1"), ("friends", "1")]);
-    let line = format!("PATCH /api/v1/items/{}/{id}", first.account);
-    let answer = program.json(
-        &line,
-        "Content-Type: application/json\r\n",
-        r#"{"text": "Edited again"}"#,
-    );
-    assert!(text(&answer["warnings"][0]).contains("could not check"));
-
-    let later = [
-        "post",
-        "--audience=friends",
-        "--at=2099-01-01T09:00",
-        "Early",
-    ];
-    let draft = second.shell.json(&later);
-    let form = [("text", &b"Early"[..]), ("do", b"publish")];
-    let publish = || app.upload(&format!("/articles/{}", text(&draft["id"])), &form);
-    assert!(publish().text().contains("press the button again"));
-    assert!(!reads(&second, &first.account, "Early"));
-    assert_eq!(publish().status, 303);
-
-    first.start();
-    first.dial(&second);
-    until("the second post", || {
-        reads(&bea, &first.account, "Sent later")
-    });
-}
-
-fn refuses_while_changes_are_missing(mut first: Node, turn_off: fn(&mut Node)) {
+fn waits_while_changes_are_missing(mut first: Node, turn_off: fn(&mut Node)) {
     let bea = owner::node();
     bea.follow(&first.account, &first);
     befriend(&first, &bea);
@@ -331,17 +254,11 @@ fn refuses_while_changes_are_missing(mut first: Node, turn_off: fn(&mut Node)) {
     first.start();
     first.dial(&bea);
     let words = ["post", "--audience", "friends", "Typed"];
-    assert!(
-        first
-            .shell
-            .run(&words)
-            .refused(1)
-            .contains("Start that device")
-    );
+    waits(&first, &words);
     assert!(!reads(&first, &first.account, "Typed"));
     second.start();
     second.dial(&first);
-    assert_eq!(first.shell.json(&words)["warnings"], Value::Null);
+    until("the post", || reads(&bea, &first.account, "Typed"));
 }
 
 mod slow {
@@ -381,11 +298,7 @@ mod slow {
         bea.follow(&ada.account, &ada);
         befriend(&ada, &bea);
         let mut approved = crate::messages::direct::second_device(&ada);
-        let warns = |node: &Node| {
-            let done = node.shell.run(&["post", "--audience", "friends", "Typed"]);
-            done.err.contains("could not check")
-        };
-        until("the peer ID of the approved device", || !warns(&ada));
+        knows_other_device(&ada);
         let thief = owner::beside(phrases.restore().1, &ada);
         until("the alert", || owner::is_notified(&ada, "new_device"));
         ada.shell
@@ -396,26 +309,18 @@ mod slow {
         ada.start();
         ada.dial(&thief);
         crate::messages::direct::catches_up(&thief, &ada, "Connected");
-        // It refuses instead if the approved device was killed between a record and its tree.
-        let said = ada
-            .shell
-            .run(&["post", "--audience", "friends", "Typed"])
-            .err;
-        assert!(
-            said.contains("could not check") || said.contains("Start that device"),
-            "{said}"
-        );
+        waits(&ada, &["post", "--audience", "friends", "Typed"]);
     }
 
     #[test]
     fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missing() {
         let mirror = mirror();
-        refuses_while_changes_are_missing(crate::mirrors::hosting::user_of(&mirror), close_laptop);
+        waits_while_changes_are_missing(crate::mirrors::hosting::user_of(&mirror), close_laptop);
     }
 
     #[test]
     fn nothing_is_sent_either_if_only_a_follower_answers() {
-        refuses_while_changes_are_missing(owner::node(), Node::stop);
+        waits_while_changes_are_missing(owner::node(), Node::stop);
     }
 
     #[test]

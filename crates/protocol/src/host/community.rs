@@ -135,6 +135,9 @@ pub enum Rejection {
     /// The holder has no space for it.
     #[error("there is no space left for this community")]
     Full,
+    /// The holder has deleted the community. A device notes this itself; no holder sends it.
+    #[error("the mirror no longer keeps this community")]
+    Dropped,
     /// It is invalid, or the community's state does not allow it.
     #[error("the community does not accept it")]
     #[serde(other)]

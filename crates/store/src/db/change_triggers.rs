@@ -10,7 +10,7 @@ pub(crate) const FULL: &str = "*";
 pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(crate) const BY_ROW: [(&str, &[&str]); 26] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 27] = [
     ("accepted_link", &["id"]),
     ("answered_event", &["id"]),
     ("bookmark", &["address", "id"]),
@@ -37,6 +37,7 @@ pub(crate) const BY_ROW: [(&str, &[&str]); 26] = [
     ("message_time", &["number"]),
     ("pending_file", &["message", "address"]),
     ("setting", &["name"]),
+    ("waiting_action", &["id"]),
 ];
 
 /// The tables that go into an increment whole. Their keys are secrets, which the log must not keep.

@@ -59,6 +59,7 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0037_communities.sql"),
     include_str!("../../migrations/0038_threads.sql"),
     include_str!("../../migrations/0039_repairs.sql"),
+    include_str!("../../migrations/0040_waiting.sql"),
 ];
 
 const WRITERS_ONLY: &str = "-- Writers only";

@@ -109,7 +109,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0036_events.sql"),
         include_str!("../../migrations/0037_communities.sql"),
         include_str!("../../migrations/0038_threads.sql"),
-        include_str!("../../migrations/0039_repairs.sql")
+        include_str!("../../migrations/0039_repairs.sql"),
+        include_str!("../../migrations/0040_waiting.sql")
     );
     for kind in ["TRIGGER", "INDEX", "TABLE"] {
         for rest in migrations.split(&format!("CREATE {kind} ")).skip(1) {

@@ -19,7 +19,7 @@ use self::{marks::Marks, write::Escapes};
 use super::{autolink, markdown_source};
 
 /// How a text that is about to be published is written.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Syntax {
     /// Everyday text, in which only deliberate marks are formatting.
     #[default]

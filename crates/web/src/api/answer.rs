@@ -10,7 +10,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
-    api::{FollowsError, ModerationError, TargetError},
+    api::{FollowsError, HeldItem, ModerationError, Sent, TargetError},
     payments::names::LookupError,
 };
 use ourspace_platform::task::spawn_blocking;
@@ -55,6 +55,24 @@ impl Answer {
             status: StatusCode::CREATED,
             ..self
         }
+    }
+
+    /// The response to an action that is done, or else 202 with what waits.
+    pub(super) fn sent<T>(
+        sent: Sent<T>,
+        done: impl FnOnce(T) -> Result<Self, Problem>,
+    ) -> Result<Self, Problem> {
+        match sent {
+            Sent::Done(value) => done(value),
+            Sent::Waiting(item) => Self::waiting(&item),
+        }
+    }
+
+    pub(super) fn waiting(item: &HeldItem) -> Result<Self, Problem> {
+        Ok(Self {
+            status: StatusCode::ACCEPTED,
+            ..Self::of(item)?
+        })
     }
 
     /// An empty 204 response.

@@ -12,7 +12,6 @@ use super::{
     ApiCall, Route,
     answer::{Answer, Problem},
     asking, heeding, read, route, taking,
-    write::Published,
 };
 use crate::responses::CalendarFile;
 
@@ -27,13 +26,13 @@ pub(super) const ROUTES: &[Route] = &[
     taking(
         heeding(
             asking(
-                route(
+                super::gated(route(
                     "POST",
                     "/calendar/events",
                     "Post an event.",
                     Some("item"),
                     create,
-                ),
+                )),
                 &[(
                     "audience",
                     "`public` (the default), `friends`, the name of a group, or `community:ID`.",
@@ -58,13 +57,13 @@ pub(super) const ROUTES: &[Route] = &[
         },
     ),
     taking(
-        route(
+        super::gated(route(
             "PATCH",
             "/items/{account}/{id}/event",
             "Change or cancel one of your events. Those who have answered are notified.",
             Some("item"),
             edit,
-        ),
+        )),
         "event_change",
     ),
     taking(
@@ -124,21 +123,16 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
     if audience.is_some_and(|audience| audience != "public") {
         call.needs_friends()?;
     }
-    let mut composer = node.composer(audience, Relation::Post, node.now())?;
-    let warnings = Vec::from_iter(composer.catch_up()?.map(str::to_owned));
-    let posted = composer.publish_event(new, call.key())?;
-    let item = call.view(posted.account, posted.id)?;
-    Answer::of(&Published { item, warnings }).map(Answer::made)
+    let composer = node.composer(audience, Relation::Post, node.now())?;
+    let sent = composer.publish_event(new, call.key())?;
+    Answer::sent(sent, |posted| call.posted(&posted).map(Answer::made))
 }
 
 fn edit(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
     let id = call.own_id()?;
     let change: EventChange = call.sent()?;
-    let warnings = Vec::from_iter(node.catch_up_for_edit(id)?.map(str::to_owned));
-    node.edit_event(id, change)?;
-    let item = call.view(node.account(), id)?;
-    Answer::of(&Published { item, warnings })
+    Answer::sent(node.edit_event(id, change)?, |posted| call.posted(&posted))
 }
 
 fn answer(call: &ApiCall) -> Result<Answer, Problem> {

@@ -26,7 +26,7 @@ const fn changing(
     summary: &'static str,
     handler: fn(&ApiCall) -> Result<Answer, Problem>,
 ) -> Route {
-    route(method, path, summary, Some("community"), handler)
+    super::gated(route(method, path, summary, Some("community"), handler))
 }
 
 pub(super) const ROUTES: &[Route] = &[
@@ -61,27 +61,26 @@ pub(super) const ROUTES: &[Route] = &[
             "/communities/{community_id}",
             "Change a community that you moderate.",
             |call| {
-                Answer::of(
-                    &call
-                        .app
-                        .node
-                        .communities()
-                        .change(id(call)?, call.object()?)?,
-                )
+                let sent = call
+                    .app
+                    .node
+                    .communities()
+                    .change(id(call)?, call.object()?)?;
+                Answer::sent(sent, |view| Answer::of(&view))
             },
         ),
         "community_change",
     ),
-    route(
+    super::gated(route(
         "DELETE",
         "/communities/{community_id}",
         "Leave a community. Your posts stay in it.",
         Some("community-list"),
         |call| {
-            call.app.node.communities().leave(id(call)?)?;
-            Answer::of(&call.snapshot()?.communities()?)
+            let sent = call.app.node.communities().leave(id(call)?)?;
+            Answer::sent(sent, |()| Answer::of(&call.snapshot()?.communities()?))
         },
-    ),
+    )),
     taking(
         changing(
             "PATCH",
@@ -278,7 +277,8 @@ fn set_picture(call: &ApiCall) -> Result<Answer, Problem> {
     let image = BASE64.decode(picture.as_bytes());
     let image = image.map_err(|_| Problem::refused("the picture is not Base64"))?;
     let image = Some(image).filter(|image| !image.is_empty());
-    Answer::of(&call.app.node.communities().set_picture(id, image)?)
+    let sent = call.app.node.communities().set_picture(id, image)?;
+    Answer::sent(sent, |view| Answer::of(&view))
 }
 
 fn set_join_button(call: &ApiCall, is_on: bool) -> Result<Answer, Problem> {
@@ -309,13 +309,12 @@ fn on_account(
     decision: impl FnOnce(Account) -> Decision,
 ) -> Result<Answer, Problem> {
     let id = id(call)?;
-    Answer::of(
-        &call
-            .app
-            .node
-            .communities()
-            .decide(id, decision(call.account()?))?,
-    )
+    let sent = call
+        .app
+        .node
+        .communities()
+        .decide(id, decision(call.account()?))?;
+    Answer::sent(sent, |view| Answer::of(&view))
 }
 
 fn on_post(call: &ApiCall, decision: fn((Account, ItemId)) -> Decision) -> Result<Answer, Problem> {

@@ -112,6 +112,11 @@ fn operation(route: &Route, schemas: &Map<String, Value>) -> Value {
         // A retry with the same idempotency key.
         responses["200"] = responses["201"].clone();
     }
+    if route.may_wait {
+        responses["202"] = content("held-item");
+        responses["202"]["description"] =
+            json!("It is stored, and goes by itself once a source has answered.");
+    }
     if status == "200" {
         responses["304"] = json!({ "description": "Not modified." });
     }

@@ -82,13 +82,13 @@ pub(super) const ROUTES: &[Route] = &[
         ),
         "draft_schedule",
     ),
-    route(
+    super::gated(route(
         "POST",
         "/drafts/{id}/publish",
         "Publish a draft now.",
         Some("item"),
         publish,
-    ),
+    )),
 ];
 
 #[derive(Deserialize, JsonSchema)]
@@ -186,12 +186,6 @@ fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
-    let warnings = Vec::from_iter(
-        node.articles()
-            .catch_up_for_draft(call.id()?)?
-            .map(str::to_owned),
-    );
-    let posted = node.articles().publish_draft(call.id()?)?;
-    let item = call.view(posted.account, posted.id)?;
-    Ok(Answer::of(&super::write::Published { item, warnings })?.made())
+    let sent = node.articles().publish_draft(call.id()?)?;
+    Answer::sent(sent, |posted| call.posted(&posted).map(Answer::made))
 }

@@ -14,7 +14,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         "GET",
         "/held",
-        "List what waits to be sent: after a restore, or until this device has heard from the others. These routes need the admin and messages scopes.",
+        "List what waits to be sent: after a restore, or until this device has heard from a source. These routes need the admin and messages scopes.",
         Some("held"),
         list,
     ),

@@ -11,13 +11,13 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     taking(
-        route(
+        super::gated(route(
             "POST",
             "/items/{account}/{id}/vote",
             "Vote in a poll. Everyone who can read the poll can see the vote.",
             Some("item"),
             vote,
-        ),
+        )),
         "vote",
     ),
     route(
@@ -94,11 +94,12 @@ pub(super) struct Vote {
 
 fn vote(call: &ApiCall) -> Result<Answer, Problem> {
     let post = call.view(call.account()?, call.id()?)?.post;
-    call.app
+    let sent = call
+        .app
         .node
         .vote((post.account, post.id), call.object::<Vote>()?.choice)
         .map_err(Problem::refused)?;
-    Ok(read::item(call)?.made())
+    Answer::sent(sent, |()| Ok(read::item(call)?.made()))
 }
 
 fn reactions(call: &ApiCall) -> Result<Answer, Problem> {

@@ -101,6 +101,8 @@ struct Route {
     takes: Option<&'static str>,
     /// Schema of the response body, if there is one.
     gives: Option<&'static str>,
+    /// Whether its action may wait at the gate.
+    may_wait: bool,
     handle: fn(&ApiCall) -> Result<Answer, Problem>,
 }
 
@@ -120,6 +122,7 @@ const fn route(
         heeds: &[],
         takes: None,
         gives,
+        may_wait: false,
         handle,
     }
 }
@@ -131,6 +134,11 @@ const fn asking(mut route: Route, query: &'static [(&'static str, &'static str)]
 
 const fn heeding(mut route: Route, headers: &'static [(&'static str, &'static str)]) -> Route {
     route.heeds = headers;
+    route
+}
+
+const fn gated(mut route: Route) -> Route {
+    route.may_wait = true;
     route
 }
 

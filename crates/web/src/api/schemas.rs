@@ -174,8 +174,10 @@ const SHARED: &[Entry] = schemas! {
     "storage" as Storage: mirror::MirrorsView;
     /// Output of `ourspace encryption --json`. Whether the data directory is encrypted.
     "encryption" as Encryption: ourspace_node::account::encryption::Encryption;
-    /// Output of `ourspace held --json`. What waits for review after a restore.
+    /// Output of `ourspace held --json`. What waits to be sent.
     "held" as Held: api::HeldView;
+    /// What a command prints, and the API answers with status 202, if its action has to wait.
+    "held-item" as Waiting: api::HeldItem;
     /// The states of the account that the user has to act on, the most urgent first.
     "problems" as Problems: Vec<api::AccountProblem>;
     /// Output of `ourspace moves --json`. Accounts that have moved to a successor, newest first.

@@ -156,26 +156,26 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     heeding(
         taking(
-            route(
+            super::gated(route(
                 "POST",
                 "/items",
                 "Publish an item.",
                 Some("item"),
                 write::publish,
-            ),
+            )),
             "draft",
         ),
         ONCE,
     ),
     heeding(
         taking(
-            route(
+            super::gated(route(
                 "PATCH",
                 "/items/{account}/{id}",
                 "Edit one of your items. Omitted fields are unchanged.",
                 Some("item"),
                 write::edit,
-            ),
+            )),
             "change",
         ),
         UNCHANGED,

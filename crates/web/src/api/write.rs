@@ -110,8 +110,8 @@ impl<T: Read + Seek> ReadSeek for T {}
 pub(super) struct Published {
     #[serde(flatten)]
     pub(super) item: PostDetails,
-    /// Only in the answer to a new post or an edit: why readers may not see one of its files as its author
-    /// does, or that a removed friend may read it.
+    /// Only in the answer to a new post: why readers may not see one of its files as its author
+    /// does.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<String>,
 }
@@ -224,6 +224,10 @@ impl ApiCall {
             Err(_) if is_unreadable()? => Ok(id),
             found => found.map(|_| id),
         }
+    }
+
+    pub(super) fn posted(&self, posted: &compose::Posted) -> Result<Answer, Problem> {
+        Answer::of(&self.view(posted.account, posted.id)?)
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {
@@ -391,25 +395,27 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
             ..call.sent()?
         };
         if !sent.thread.is_empty() {
-            let mut post = prepare(call, sent)?;
-            post.composer.rest_of_thread(&post.draft.labels)(id)?;
+            let post = prepare(call, sent)?;
+            post.composer.complete_thread(&post.draft.labels, id)?;
         }
-        return call.shown(id);
+        let waiting = call.app.node.held().get(id)?;
+        return waiting.map_or_else(|| call.shown(id), |item| Answer::waiting(&item));
     }
     let Prepared {
-        mut composer,
+        composer,
         draft,
         uploads,
-        mut warnings,
+        warnings,
     } = prepare(call, call.sent()?)?;
-    warnings.extend(composer.catch_up()?.map(str::to_owned));
-    let posted = composer.publish(draft)?;
+    let sent = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
-    let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;
-    let item = Answer::of(&Published { item, warnings })?;
-    Ok(match posted.published.changed {
-        true => item.made(),
-        false => item,
+    Answer::sent(sent, |posted| {
+        let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;
+        let item = Answer::of(&Published { item, warnings })?;
+        Ok(match posted.published.changed {
+            true => item.made(),
+            false => item,
+        })
     })
 }
 
@@ -421,19 +427,10 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
         title: change.title,
         warning: change.warning,
         tags: change.tags,
+        replies: change.replies,
         ..Edit::default()
     };
-    let node = &call.app.node;
-    let warnings = Vec::from_iter(node.catch_up_for_edit(id)?.map(str::to_owned));
-    node.publish_edit(
-        id,
-        Edit {
-            replies: change.replies,
-            ..edit
-        },
-    )?;
-    let item = call.view(node.account(), id)?;
-    Answer::of(&Published { item, warnings })
+    Answer::sent(call.app.node.edit(id, edit)?, |posted| call.posted(&posted))
 }
 
 pub(super) fn delete(call: &ApiCall) -> Result<Answer, Problem> {

@@ -3,7 +3,8 @@
 use askama::Template;
 use axum::{Form, extract::Path, response::IntoResponse as _};
 use ourspace_node::{
-    api::{FollowOptions, FollowTarget, Muted, Node, Reaction},
+    api::{FollowOptions, FollowTarget, Intent, Muted, Node, Reaction},
+    people::friends::FriendState,
     sync::mirror::Purge,
 };
 use ourspace_protocol::{
@@ -68,16 +69,26 @@ struct ConfirmPage {
     back: String,
 }
 
-pub(super) fn act(
-    request: &PageRequest,
+pub(super) async fn act(
+    request: PageRequest,
     Path(what): Path<String>,
     Form(sent): Form<Sent>,
-) -> PageResult {
-    match what.as_str() {
+) -> axum::response::Response {
+    let post = item(&sent.item)
+        .ok()
+        .filter(|_| what == "like" || what == "vote");
+    let request = request.ask(post.map(Intent::Item)).await;
+    request
+        .answer(move |request| perform(request, &what, sent))
+        .await
+}
+
+fn perform(request: &PageRequest, what: &str, sent: Sent) -> PageResult {
+    match what {
         "follow" | "unfollow" => {
             let account = sent.account.parse().map_err(|_| PageError::absent())?;
             let target = FollowTarget::Account(account);
-            match what.as_str() {
+            match what {
                 "follow" => {
                     let options = FollowOptions {
                         quiet: sent.public.map(|_| false),
@@ -92,7 +103,7 @@ pub(super) fn act(
         "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe" | "show-anyway"
         | "show-by-advice" | "hide-reposts" | "show-reposts" => {
             let account = sent.account.parse().map_err(|_| PageError::absent())?;
-            on_account(request.node(), &what, sent.days, account)?;
+            on_account(request.node(), what, sent.days, account)?;
             Ok(go(&sent.back))
         }
         "delete" if !request.swaps && sent.sure.is_none() => {
@@ -109,7 +120,7 @@ pub(super) fn act(
         }
         _ => {
             let (account, id) = item(&sent.item)?;
-            let stays = on_post(request, &what, &sent, account, id)?;
+            let stays = on_post(request, what, &sent, account, id)?;
             match (request.swaps, stays) {
                 (true, true) => again(request, account, id, sent.by),
                 (true, false) if what == "hide" => html(&Gone {
@@ -131,6 +142,7 @@ pub(super) fn act(
 struct ConfirmBlock {
     shell: Shell,
     person: Person,
+    is_friend: bool,
 }
 
 pub(super) fn confirm_block(request: &PageRequest, Path(account): Path<Account>) -> PageResult {
@@ -139,6 +151,10 @@ pub(super) fn confirm_block(request: &PageRequest, Path(account): Path<Account>)
     html(&ConfirmBlock {
         shell: request.shell(&view, "", request.words.t("block"))?,
         person: view.person(account)?,
+        is_friend: snapshot
+            .friends()?
+            .iter()
+            .any(|one| one.account == account && one.state != FriendState::Incoming),
     })
 }
 
@@ -181,12 +197,12 @@ fn on_post(
     let node = request.node();
     let until = until(node.now(), sent.days);
     match what {
-        "like" => node.react(Reaction::Like, Target::Item(account, id))?,
-        "repost" => node.react(Reaction::Repost, Target::Item(account, id))?,
+        "like" => done(node.react(Reaction::Like, Target::Item(account, id))?)?,
+        "repost" => done(node.react(Reaction::Repost, Target::Item(account, id))?)?,
         "unlike" => node.undo_reaction(Reaction::Like, (account, id))?,
         "unrepost" => node.undo_reaction(Reaction::Repost, (account, id))?,
         "bookmark" | "unbookmark" => node.bookmark((account, id), what == "bookmark")?,
-        "vote" => node.vote((account, id), sent.choice)?,
+        "vote" => done(node.vote((account, id), sent.choice)?)?,
         "answer" => node.answer_event((account, id), sent.answer.ok_or_else(PageError::absent)?)?,
         "pin" | "unpin" => node.pin(id, what == "pin")?,
         "website-show" | "website-hide" => {
@@ -207,6 +223,13 @@ fn on_post(
         _ => return Err(PageError::absent()),
     }
     Ok(!matches!(what, "hide" | "delete"))
+}
+
+/// Tells the user of a like or a vote that waits, since the post does not show it yet.
+fn done<T>(sent: ourspace_node::api::Sent<T>) -> Result<(), PageError> {
+    sent.done()
+        .map(drop)
+        .ok_or_else(|| PageError::known("held-waits"))
 }
 
 /// The time `days` days after `now`.

@@ -11,6 +11,7 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
+    api::Intent,
     blog::articles::{ArticleDraft, Content},
     communities::of_audience,
 };
@@ -20,6 +21,7 @@ use serde_json::json;
 use super::{
     blocking::Blocking,
     error::{PageError, PageResult},
+    held::next_page,
     request::{PageRequest, Shell, go, html},
     upload::Form,
 };
@@ -138,8 +140,9 @@ fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
 async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     let publishes = form.as_ref().is_ok_and(|form| form.text("do") == "publish");
-    let has_caught_up = !publishes || request.catch_up_for_draft(id).await;
     request
+        .ask(publishes.then_some(Intent::Draft(id)))
+        .await
         .answer(move |request| {
             let form = form?;
             let mut draft = request.snapshot()?.draft(id)?;
@@ -148,15 +151,8 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
                 .node()
                 .articles()
                 .save_draft(Some(id), None, draft.content)?;
-            if !has_caught_up {
-                super::held::refuse_once(&id.to_string())?;
-            }
             if publishes {
-                return Ok(go(&format!(
-                    "/at/{}/{}",
-                    request.own(),
-                    request.node().articles().publish_draft(id)?.id
-                )));
+                return Ok(go(&publish(request, id)?));
             }
             if form.given("at").is_some() {
                 request
@@ -167,6 +163,14 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
             Ok(go("/articles"))
         })
         .await
+}
+
+/// Publishes a draft, and returns the page to go to.
+fn publish(request: &PageRequest, id: ItemId) -> Result<String, PageError> {
+    let sent = request.node().articles().publish_draft(id)?;
+    Ok(next_page(sent, |posted| {
+        format!("/at/{}/{}", posted.account, posted.id)
+    }))
 }
 
 fn delete(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
@@ -231,11 +235,11 @@ async fn submit(request: PageRequest, body: Multipart) -> Response {
     request
         .answer(move |request| {
             let form = form?;
-            let mut draft = request.node().articles().save_draft(
+            let (id, seen) = (
                 form.text("draft").parse().ok(),
                 form.text("revision").parse().ok(),
-                content(&form),
-            )?;
+            );
+            let mut draft = save(request, &form, id, seen, content(&form))?;
             let mut images = String::new();
             let result = add_images(request, &form, &mut draft, &mut images)
                 .and_then(|()| act(request, &form, draft.id));
@@ -266,6 +270,21 @@ async fn submit(request: PageRequest, body: Multipart) -> Response {
         .await
 }
 
+/// Only the Save button changes what is scheduled.
+fn save(
+    request: &PageRequest,
+    form: &Form,
+    id: Option<ItemId>,
+    seen: Option<u64>,
+    content: Content,
+) -> Result<ArticleDraft, PageError> {
+    let articles = request.node().articles();
+    Ok(match form.text("do") {
+        "save" => articles.save_draft(id, seen, content)?,
+        _ => articles.autosave_draft(id, seen, content)?,
+    })
+}
+
 /// Stores the form's images, and writes their `markdown`. A script inserts that at the caret.
 fn add_images(
     request: &PageRequest,
@@ -289,9 +308,7 @@ fn add_images(
         content.text.push_str(markdown);
     }
     if content != draft.content {
-        *draft = node
-            .articles()
-            .save_draft(Some(draft.id), Some(draft.revision), content)?;
+        *draft = save(request, form, Some(draft.id), Some(draft.revision), content)?;
     }
     Ok(())
 }
@@ -299,13 +316,7 @@ fn add_images(
 /// Does what the pressed button says, and returns the page to go to.
 fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>, PageError> {
     let at = match form.text("do") {
-        "publish" if form.given("at").is_none() => {
-            return Ok(Some(format!(
-                "/at/{}/{}",
-                request.own(),
-                request.node().articles().publish_draft(id)?.id
-            )));
-        }
+        "publish" if form.given("at").is_none() => return publish(request, id).map(Some),
         "preview" => return Ok(Some(format!("/articles/{id}/preview"))),
         "publish" | "schedule" => Some(form.time()?),
         "unschedule" => None,

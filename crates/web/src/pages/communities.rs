@@ -58,6 +58,7 @@ impl From<CommunityError> for PageError {
             CommunityError::NotSenior => "community-not-senior",
             CommunityError::IsModerator => "community-is-moderator",
             CommunityError::LastModerator => "community-last-moderator",
+            CommunityError::ShutOutFirst => "held-shut-out-first",
             CommunityError::Chats => "community-chats-invalid",
             error => return Self::refused(error),
         })
@@ -154,6 +155,7 @@ impl Page {
         let is_member = community.state == MemberState::Member;
         let delivery = match community.rejection {
             Some(Rejection::Full) => Some("community-full"),
+            Some(Rejection::Dropped) => Some("community-dropped"),
             Some(Rejection::Future) => Some("community-clock"),
             _ => (community.unsent > 0 && community.holders == 0).then_some("community-unsent"),
         };

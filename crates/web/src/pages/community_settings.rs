@@ -9,9 +9,12 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use ourspace_node::communities::{
-    ChatEntry, CommunityChange, CommunityOptions, CommunityView, Decision, MemberState,
-    NotificationLevel, PostingMode,
+use ourspace_node::{
+    api::Intent,
+    communities::{
+        ChatEntry, CommunityChange, CommunityOptions, CommunityView, Decision, MemberState,
+        NotificationLevel, PostingMode,
+    },
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, tox::Peer};
 use serde::Deserialize;
@@ -21,6 +24,7 @@ use super::{
     chat_settings::{MAX_PICTURE, first_file},
     communities::path,
     error::{PageError, PageResult},
+    held::next_page,
     request::{PageRequest, Shell, go, html, item},
 };
 use crate::{
@@ -35,10 +39,10 @@ pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route("/communities/{id}/members", get(Blocking(members)))
         .route("/communities/{id}/held", get(Blocking(held)))
-        .route("/communities/{id}/decide", post(Blocking(decide)))
+        .route("/communities/{id}/decide", post(decide))
         .route(
             "/communities/{id}/settings",
-            get(Blocking(settings)).post(Blocking(change)),
+            get(Blocking(settings)).post(change),
         )
         .route("/communities/{id}/options", post(Blocking(set_options)))
         .route(
@@ -46,7 +50,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
             post(set_picture).layer(DefaultBodyLimit::max(MAX_PICTURE)),
         )
         .route("/communities/{id}/join-button", post(set_join_button))
-        .route("/communities/{id}/leave", post(Blocking(leave)))
+        .route("/communities/{id}/leave", post(leave))
         .route(
             "/at/{account}/{id}/report",
             get(Blocking(ask_reason)).post(Blocking(report)),
@@ -135,10 +139,10 @@ struct Decided {
     page: String,
 }
 
-fn decide(request: &PageRequest, Path(id): Path<Peer>, Form(form): Form<Decided>) -> PageResult {
+fn decision(form: &Decided) -> Result<Decision, PageError> {
     let post = form.item.as_deref().map(item).transpose()?;
     let account = form.account.or(post.map(|(author, _)| author));
-    let decision = match (form.what.as_str(), account, post) {
+    Ok(match (form.what.as_str(), account, post) {
         ("remove", _, Some(post)) => Decision::Remove(post),
         ("pin", _, Some(post)) => Decision::Pin(post),
         ("unpin", _, Some(post)) => Decision::Unpin(post),
@@ -151,13 +155,20 @@ fn decide(request: &PageRequest, Path(id): Path<Peer>, Form(form): Form<Decided>
         ("appoint", Some(account), _) => Decision::Appoint(account),
         ("dismiss", Some(account), _) => Decision::Dismiss(account),
         _ => return Err(PageError::absent()),
+    })
+}
+
+async fn decide(request: PageRequest, Path(id): Path<Peer>, Form(form): Form<Decided>) -> Response {
+    let intent = decision(&form).ok().map(|one| Intent::Decide(id, one));
+    let decide = move |request: &PageRequest| {
+        let sent = request.node().communities().decide(id, decision(&form)?)?;
+        Ok(go(&next_page(sent, |community| match form.page.as_str() {
+            "members" => format!("{}/members", path(id)),
+            "held" if community.held > 0 => format!("{}/held", path(id)),
+            _ => path(id),
+        })))
     };
-    let community = request.node().communities().decide(id, decision)?;
-    Ok(go(&match form.page.as_str() {
-        "members" => format!("{}/members", path(id)),
-        "held" if community.held > 0 => format!("{}/held", path(id)),
-        _ => path(id),
-    }))
+    request.ask(intent).await.answer(decide).await
 }
 
 #[derive(Template)]
@@ -179,8 +190,8 @@ fn settings(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {
     })
 }
 
-fn back_to_settings(id: Peer) -> Response {
-    go(&format!("{}/settings", path(id)))
+fn settings_path(id: Peer) -> String {
+    format!("{}/settings", path(id))
 }
 
 #[derive(Deserialize)]
@@ -195,7 +206,18 @@ struct Changed {
     no_picture: Option<bool>,
 }
 
-fn change(request: &PageRequest, Path(id): Path<Peer>, Form(form): Form<Changed>) -> PageResult {
+async fn change(request: PageRequest, Path(id): Path<Peer>, Form(form): Form<Changed>) -> Response {
+    let change = CommunityChange {
+        posting: form.posting,
+        ..CommunityChange::default()
+    };
+    let request = request.ask(Some(Intent::Change(id, change))).await;
+    request
+        .answer(move |request| apply(request, id, form))
+        .await
+}
+
+fn apply(request: &PageRequest, id: Peer, form: Changed) -> PageResult {
     let communities = request.node().communities();
     let mut chats = request.snapshot()?.community(id)?.chats;
     let chats = form.chat.map(|name| {
@@ -204,7 +226,8 @@ fn change(request: &PageRequest, Path(id): Path<Peer>, Form(form): Form<Changed>
         chats
     });
     if form.no_picture == Some(true) {
-        communities.set_picture(id, None)?;
+        let sent = communities.set_picture(id, None)?;
+        return Ok(go(&next_page(sent, |_| settings_path(id))));
     }
     let change = CommunityChange {
         private: None,
@@ -213,8 +236,8 @@ fn change(request: &PageRequest, Path(id): Path<Peer>, Form(form): Form<Changed>
         posting: form.posting,
         chats,
     };
-    communities.change(id, change)?;
-    Ok(back_to_settings(id))
+    let sent = communities.change(id, change)?;
+    Ok(go(&next_page(sent, |_| settings_path(id))))
 }
 
 #[derive(Deserialize)]
@@ -237,17 +260,18 @@ fn set_options(
         shown: (state == MemberState::Member).then_some(form.shown.is_some()),
     };
     request.node().communities().set_options(id, options)?;
-    Ok(back_to_settings(id))
+    Ok(go(&settings_path(id)))
 }
 
 async fn set_picture(request: PageRequest, Path(id): Path<Peer>, body: Multipart) -> Response {
     let image = first_file(body).await;
     let set = move |request: &PageRequest| {
         let image = image.ok_or_else(|| PageError::known("chat-picture-invalid"))?;
-        request.node().communities().set_picture(id, Some(image))?;
-        Ok(back_to_settings(id))
+        let sent = request.node().communities().set_picture(id, Some(image))?;
+        Ok(go(&next_page(sent, |_| settings_path(id))))
     };
-    request.answer(set).await
+    let intent = Intent::Change(id, CommunityChange::default());
+    request.ask(Some(intent)).await.answer(set).await
 }
 
 #[derive(Deserialize)]
@@ -266,13 +290,20 @@ async fn set_join_button(
     });
     let set = set.await;
     request
-        .answer(move |_| set.map(|()| back_to_settings(id)))
+        .answer(move |_| set.map(|()| go(&settings_path(id))))
         .await
 }
 
-fn leave(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {
-    request.node().communities().leave(id)?;
-    Ok(go("/communities"))
+async fn leave(request: PageRequest, Path(id): Path<Peer>) -> Response {
+    let leave = move |request: &PageRequest| {
+        let sent = request.node().communities().leave(id)?;
+        Ok(go(&next_page(sent, |()| "/communities".to_owned())))
+    };
+    request
+        .ask(Some(Intent::Leave(id)))
+        .await
+        .answer(leave)
+        .await
 }
 
 #[derive(Template)]

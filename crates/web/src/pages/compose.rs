@@ -11,7 +11,7 @@ use axum::{
 };
 use ourspace_node::{
     Home,
-    api::{Composer, PostOptions},
+    api::{Composer, Intent, PostOptions, Sent},
     communities,
     foreign::{CopyPreview, Network},
     publishing::{
@@ -244,17 +244,15 @@ fn linked(
 /// Publishes the submitted post.
 pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
-    let has_caught_up = match &form {
-        Ok(form) if form.given("at").is_none() => {
-            let audience = form.given("audience").map(str::to_owned);
-            request.catch_up(audience, relation(form).ok()).await
-        }
-        _ => true,
-    };
+    let now = form.as_ref().ok().filter(|form| form.given("at").is_none());
+    let intent =
+        now.and_then(|form| Some(Intent::Post(audience(form).ok()?, relation(form).ok()?)));
     request
+        .ask(intent)
+        .await
         .answer(move |request| {
             let form = form?;
-            match post(request, &form, has_caught_up) {
+            match post(request, &form) {
                 // With JavaScript, the form keeps its input.
                 Err(error) if !request.swaps => again(request, &form, error),
                 done => done,
@@ -263,7 +261,7 @@ pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
         .await
 }
 
-fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> PageResult {
+fn post(request: &PageRequest, form: &Form) -> PageResult {
     let typed = typed(form);
     let text = &typed.text;
     if text.trim().is_empty() && form.files.is_empty() {
@@ -273,10 +271,8 @@ fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> PageResult {
         return Err(PageError::known("write-long"));
     }
     let mut composer = composer(request, form)?;
-    composer.skip_catching_up();
-    let must_wait = !has_caught_up && composer.is_for_audience() && request.can_wait(form)?;
-    if must_wait || form.given("at").is_some() {
-        return store(request, form, composer, must_wait);
+    if form.given("at").is_some() {
+        return schedule(request, form, composer);
     }
     let mut attachments = Vec::new();
     let mut warning = None;
@@ -293,8 +289,11 @@ fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> PageResult {
         more,
         ..typed
     };
-    let posted = composer.publish(draft)?;
+    let sent = composer.publish(draft)?;
     form.done();
+    let Sent::Done(posted) = sent else {
+        return Ok(request.lead("/held"));
+    };
     // Undo would delete only the first post.
     if form.thread.iter().any(|text| !text.trim().is_empty()) {
         return Ok(request.lead(&format!("/at/{}/{}", posted.account, posted.id)));
@@ -306,13 +305,7 @@ fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> PageResult {
     Ok(request.lead(&format!("{back}{more}{note}posted={}", posted.id)))
 }
 
-/// Stores a post until its time, or until this device has caught up.
-fn store(
-    request: &PageRequest,
-    form: &Form,
-    composer: Composer<'_>,
-    must_wait: bool,
-) -> PageResult {
+fn schedule(request: &PageRequest, form: &Form, composer: Composer<'_>) -> PageResult {
     let card = form.given(CARD).and_then(Card::read).map(|mut card| {
         card.picture = None;
         (CARD.to_owned(), card.written())
@@ -322,21 +315,19 @@ fn store(
         ..typed(form)
     };
     let files = Vec::from_iter(form.files.iter().map(|(file, alt)| (file, alt.clone())));
-    let page = match must_wait {
-        true => composer.hold(draft, files).map(|_| "/held")?,
-        false => composer
-            .schedule(draft, files, form.time()?)
-            .map(|_| "/articles")?,
-    };
+    composer.schedule(draft, files, form.time()?)?;
     form.done();
-    Ok(request.lead(page))
+    Ok(request.lead("/articles"))
+}
+
+fn audience(form: &Form) -> Result<Option<String>, PageError> {
+    let community = community(form)?.map(communities::audience);
+    Ok(community.or(form.given("audience").map(str::to_owned)))
 }
 
 fn composer<'r>(request: &'r PageRequest, form: &Form) -> Result<Composer<'r>, PageError> {
     let node = request.node();
-    let community = community(form)?.map(communities::audience);
-    let audience = community.as_deref().or(form.given("audience"));
-    let composer = node.composer(audience, relation(form)?, node.now())?;
+    let composer = node.composer(audience(form)?.as_deref(), relation(form)?, node.now())?;
     // The switches are hidden, but still sent, while the audience is not public.
     let is_on = |network: &Network| {
         composer.is_for_feed() && form.given(&format!("also-{}", network.key())).is_some()

@@ -9,6 +9,7 @@ use ourspace_node::{
     account::devices::{
         self, Consent, DeviceApproval, DeviceState, DeviceView, DevicesError, Keep,
     },
+    api::Intent,
 };
 use ourspace_protocol::{
     account::Account, eip712::TypedData, grant::SignedGrant, time::Millis, verify::Verified,
@@ -173,7 +174,18 @@ pub(super) fn confirm(request: &PageRequest, Form(sent): Form<Confirmation>) -> 
 }
 
 /// Shows what is going to be signed.
-pub(super) fn ask(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
+pub(super) async fn ask(
+    request: PageRequest,
+    Form(form): Form<Fields>,
+) -> axum::response::Response {
+    let lost = form.device().ok().filter(|_| form.what == What::Revoke);
+    let request = request.ask(lost.map(Intent::Revoke)).await;
+    request
+        .answer(move |request| consent_page(request, &form))
+        .await
+}
+
+fn consent_page(request: &PageRequest, form: &Fields) -> PageResult {
     let home = request.home();
     let now = request.node().now();
     let device = form.device()?;

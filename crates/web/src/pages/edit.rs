@@ -9,6 +9,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
+    api::Intent,
     blog::articles::Article,
     publishing::{
         compose::{Edit, as_typed},
@@ -24,7 +25,7 @@ use ourspace_protocol::{
 
 use super::{
     error::{PageError, PageResult},
-    held::refuse_once,
+    held::next_page,
     mentions::{self, Names},
     request::{PageRequest, Shell, go, html, item},
 };
@@ -96,14 +97,13 @@ pub(super) async fn save(
     Form(sent): Form<Fields>,
 ) -> Response {
     let id = id.parse::<ItemId>().ok();
-    let has_caught_up = match id {
-        Some(id) => request.catch_up_for_edit(id).await,
-        None => true,
-    };
+    let intent = id.map(|id| Intent::Item((request.own(), id)));
     request
+        .ask(intent)
+        .await
         .answer(move |request| {
             let id = id.ok_or_else(PageError::absent)?;
-            match change(request, id, &sent, has_caught_up) {
+            match change(request, id, &sent) {
                 // With JavaScript, the form keeps its input.
                 Err(error) if !request.swaps => again(request, id, &sent, error),
                 done => done,
@@ -155,7 +155,7 @@ fn again(request: &PageRequest, id: ItemId, sent: &Fields, error: PageError) -> 
     Ok((status, page).into_response())
 }
 
-fn change(request: &PageRequest, id: ItemId, sent: &Fields, has_caught_up: bool) -> PageResult {
+fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> PageResult {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
     let item = request.snapshot()?.item(request.own(), id)?;
@@ -173,14 +173,13 @@ fn change(request: &PageRequest, id: ItemId, sent: &Fields, has_caught_up: bool)
     if bare(&edit.text) && bare(&edit.title) && !files {
         return Err(PageError::known("write-nothing"));
     }
-    if !has_caught_up {
-        refuse_once(&id.to_string())?;
-    }
     let replies = sent
         .get("replies")
         .map(|who| who.parse().unwrap_or_default());
-    request.node().publish_edit(id, Edit { replies, ..edit })?;
-    Ok(go(&format!("/at/{}/{id}", request.own())))
+    let sent = request.node().edit(id, Edit { replies, ..edit })?;
+    Ok(go(&next_page(sent, |posted| {
+        format!("/at/{}/{id}", posted.account)
+    })))
 }
 
 /// Lists a post's versions, newest first.

@@ -9,7 +9,7 @@ use axum::{
     routing::get,
 };
 use ourspace_node::{
-    api::EventError,
+    api::{EventError, Intent},
     communities,
     publishing::{
         compose::{Key, Relation, as_typed},
@@ -28,7 +28,7 @@ use serde::Deserialize;
 use super::{
     blocking::Blocking,
     error::{PageError, PageResult},
-    held::refuse_once,
+    held::next_page,
     request::{PageRequest, Shell, go, html},
 };
 use crate::{
@@ -234,27 +234,23 @@ fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
 }
 
 async fn create(request: PageRequest, Form(fields): Form<Fields>) -> Response {
-    let has_caught_up = request
-        .catch_up(fields.audience.clone(), Some(Relation::Post))
-        .await;
+    // A form without its audience must not become public.
+    let audience = fields.audience.as_deref().unwrap_or("friends").to_owned();
+    let intent = Intent::Post(Some(audience.clone()), Relation::Post);
     let create = move |request: &PageRequest| {
-        if !has_caught_up {
-            refuse_once(&fields.once)?;
-        }
         let node = request.node();
-        // A form without its audience must not become public.
-        let audience = fields.audience.as_deref().unwrap_or("friends");
-        let mut composer = node.composer(Some(audience), Relation::Post, node.now())?;
-        composer.skip_catching_up();
+        let composer = node.composer(Some(&audience), Relation::Post, node.now())?;
         let change = fields.change();
         let key = Key::new(
             format!("{}{audience}{change:?}", fields.once).as_bytes(),
             &[],
         );
-        let posted = composer.publish_event(change, Some(key))?;
-        Ok(go(&format!("/at/{}/{}", posted.account, posted.id)))
+        let sent = composer.publish_event(change, Some(key))?;
+        Ok(go(&next_page(sent, |posted| {
+            format!("/at/{}/{}", posted.account, posted.id)
+        })))
     };
-    request.answer(create).await
+    request.ask(Some(intent)).await.answer(create).await
 }
 
 async fn save(
@@ -262,7 +258,7 @@ async fn save(
     Path(id): Path<ItemId>,
     Form(fields): Form<Fields>,
 ) -> Response {
-    let has_caught_up = request.catch_up_for_edit(id).await;
+    let intent = Intent::Item((request.own(), id));
     let save = move |request: &PageRequest| {
         let item = request.snapshot()?.item(request.own(), id)?;
         let item = item.ok_or_else(|| PageError::known("edit-gone"))?;
@@ -276,13 +272,12 @@ async fn save(
             }
             None => fields.change(),
         };
-        if !has_caught_up {
-            refuse_once(&id.to_string())?;
-        }
-        request.node().edit_event(id, change)?;
-        Ok(go(&format!("/at/{}/{id}", request.own())))
+        let sent = request.node().edit_event(id, change)?;
+        Ok(go(&next_page(sent, |posted| {
+            format!("/at/{}/{id}", posted.account)
+        })))
     };
-    request.answer(save).await
+    request.ask(Some(intent)).await.answer(save).await
 }
 
 #[derive(Template)]

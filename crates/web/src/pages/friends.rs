@@ -24,7 +24,8 @@ const MEMBER: &str = "member-";
 struct Page {
     shell: Shell,
     all: Vec<(Person, FriendView)>,
-    groups: Vec<AudienceView>,
+    /// Each with the question before it is deleted.
+    groups: Vec<(AudienceView, String)>,
     stats: FriendStats,
     lacks_keys: bool,
     /// Whether the list may lack removals.
@@ -57,10 +58,18 @@ pub(super) fn page(request: &PageRequest) -> PageResult {
     for one in snapshot.friends()? {
         all.push((view.person(one.account)?, one));
     }
+    let mut groups = Vec::new();
+    for group in snapshot.audiences()?.into_iter().skip(1) {
+        let mut question = vec![request.words.x("group-delete-sure", &group.name)];
+        for post in request.node().friends().scheduled_for(&group.name)? {
+            question.push(request.words.x("group-delete-post", &post.label()));
+        }
+        groups.push((group, question.join("\n")));
+    }
     html(&Page {
         shell: request.shell(&view, "people", request.words.t("people"))?,
         all,
-        groups: snapshot.audiences()?.into_iter().skip(1).collect(),
+        groups,
         stats: snapshot.friend_stats()?,
         lacks_keys: snapshot.lacks_friend_keys()?,
         is_stale: snapshot.has_stale_friends()?,

@@ -1,26 +1,14 @@
-//! What waits to be sent: after a restore, or until this device has caught up with the user's others.
-
-use std::{
-    sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+//! What waits to be sent: after a restore, or until this device has heard from a source.
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::{
-    api::{Composer, HeldError, HeldItem, HeldView, Otherwise},
-    publishing::compose::Relation,
-};
-use ourspace_protocol::feed::model::ItemId;
+use ourspace_node::api::{HeldError, HeldItem, HeldView, Intent, Sent};
 use serde::Deserialize;
 
 use super::{
     error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
-
-/// How long after a warning a second attempt counts as the user's answer to it.
-const CONFIRMATION_TIME: Duration = Duration::from_mins(1);
 
 #[derive(Template)]
 #[template(path = "held.html")]
@@ -33,89 +21,67 @@ struct Page {
 }
 
 impl Page {
-    /// The waiting posts, or the items of a restore.
-    fn items(&self, are_posts: bool) -> Vec<&HeldItem> {
+    /// The items that go by themselves, or those that wait for the user.
+    fn items(&self, go_by_themselves: bool) -> Vec<&HeldItem> {
         let all = self.held.items.iter();
-        all.filter(|one| (one.kind == "post") == are_posts)
+        all.filter(|one| one.waiting.is_some() == go_by_themselves)
             .collect()
+    }
+
+    /// Whether something waits for a community's holders, or else for the user's other devices.
+    fn waits(&self, in_community: bool) -> bool {
+        (self.items(true).iter()).any(|one| one.community.is_some() == in_community)
+    }
+
+    fn has_restored(&self) -> bool {
+        self.items(false).iter().any(|one| one.problem.is_none())
+    }
+
+    fn can_discard(one: &HeldItem) -> bool {
+        !matches!(one.kind, "relay" | "revocation")
     }
 
     fn heading(&self, one: &HeldItem) -> String {
         let words = self.shell.words;
-        match one.kind {
-            "message" => words.x("held-message", &one.to),
-            "cross-post" => words.x("held-cross-post", &one.to),
-            "payment" => words.x("held-payment", &one.to),
-            "post" => words.t("held-post"),
-            _ => words.t("held-article"),
+        let kind = match one.kind {
+            "message" => return words.x("held-message", &one.to),
+            "cross-post" => return words.x("held-cross-post", &one.to),
+            "payment" => return words.x("held-payment", &one.to),
+            "article" => return words.t("held-article"),
+            "post" => "held-post",
+            "like" => "held-like",
+            "vote" => "held-vote",
+            "edit" => "held-edit",
+            "relay" => "held-relay",
+            "ban" => "held-ban",
+            "dismissal" => "held-dismissal",
+            "revocation" => "held-revocation",
+            "leave" => "held-leave",
+            _ => "held-settings",
+        };
+        match one.community.is_none() && one.to == "friends" {
+            true => format!("{} · {}", words.t(kind), words.t("friends")),
+            false => format!("{} · {}", words.t(kind), one.to),
         }
     }
 }
 
 impl PageRequest {
-    /// Fetches the changes of the user's other devices, if a post would be encrypted. False if it has to wait.
-    pub(super) async fn catch_up(
-        &self,
-        audience: Option<String>,
-        relation: Option<Relation>,
-    ) -> bool {
-        let step = self.offload(|node| async move {
-            let encrypts =
-                relation.map(|one| node.encrypts_for_audience(audience.as_deref(), &one));
-            match encrypts {
-                Some(Ok(Some(_))) => node.own_feed().catch_up(Otherwise::Hold).await,
-                _ => Ok(true),
-            }
-        });
-        step.await.unwrap_or(false)
-    }
-
-    /// The same before an edit of one of the user's items.
-    pub(super) async fn catch_up_for_edit(&self, id: ItemId) -> bool {
-        let step = self.offload(|node| async move {
-            match node.is_edit_for_audience(id) {
-                Ok(true) => node.own_feed().catch_up(Otherwise::Hold).await,
-                _ => Ok(true),
-            }
-        });
-        step.await.unwrap_or(false)
-    }
-
-    /// The same before a scheduled post is published early.
-    pub(super) async fn catch_up_for_draft(&self, id: ItemId) -> bool {
-        let step = self.offload(|node| async move {
-            match node.articles().is_draft_for_friends(id) {
-                Ok(true) => node.own_feed().catch_up(Otherwise::Hold).await,
-                _ => Ok(true),
-            }
-        });
-        step.await.unwrap_or(false)
-    }
-
-    /// Whether the post in a form can be held. One that is too large is [refused once](refuse_once).
-    pub(super) fn can_wait(&self, form: &super::upload::Form) -> Result<bool, PageError> {
-        let sizes = form
-            .files
-            .iter()
-            .map(|(file, _)| Some(file.metadata().ok()?.len()));
-        match Composer::can_hold(sizes.flatten().sum()) {
-            true => Ok(true),
-            false => refuse_once(form.text("once")).map(|()| false),
+    /// Asks the sources that an intent depends on. In the browser app, the handler itself cannot wait for them.
+    pub(super) async fn ask(mut self, intent: Option<Intent>) -> Self {
+        if let Some(intent) = intent {
+            let asked = self
+                .offload(|node| async move { Ok::<_, PageError>(node.gate().ask(intent).await) });
+            let clearance = asked.await.unwrap_or(None);
+            self.cleared = Some(self.node().clone().with_clearance(clearance));
         }
+        self
     }
 }
 
-/// Warns of what cannot be held, and lets it pass if the user submits it again right away. `key` identifies it.
-pub(super) fn refuse_once(key: &str) -> Result<(), PageError> {
-    static REFUSED: Mutex<Option<(String, Instant)>> = Mutex::new(None);
-    let mut refused = REFUSED.lock().unwrap_or_else(PoisonError::into_inner);
-    match refused.take() {
-        Some((last, at)) if last == key && at.elapsed() < CONFIRMATION_TIME => Ok(()),
-        _ => {
-            *refused = Some((key.to_owned(), Instant::now()));
-            Err(PageError::known("held-refused"))
-        }
-    }
+/// The page that follows an action: its own, or else the list of what waits.
+pub(super) fn next_page<T>(sent: Sent<T>, page: impl FnOnce(T) -> String) -> String {
+    sent.done().map_or_else(|| "/held".to_owned(), page)
 }
 
 impl From<HeldError> for PageError {
@@ -123,6 +89,7 @@ impl From<HeldError> for PageError {
         match error {
             HeldError::NotFound => Self::absent(),
             HeldError::Read(error) => error.into(),
+            HeldError::Gate(error) => error.into(),
             error => Self::refused(error),
         }
     }
@@ -150,13 +117,11 @@ pub(super) struct Decision {
 }
 
 pub(super) async fn decide(request: PageRequest, Form(sent): Form<Decision>) -> Response {
-    if sent.action == "send" && !crate::ON_DESKTOP {
-        // On a computer, publishing does this by itself.
-        request
-            .catch_up(Some("friends".to_owned()), Some(Relation::Post))
-            .await;
-    }
+    let id = sent.id.as_ref().filter(|_| sent.action == "send");
+    let intent = id.and_then(|id| id.parse().ok()).map(Intent::Send);
     request
+        .ask(intent)
+        .await
         .answer(move |request| {
             let held = request.node().held();
             match sent.action.as_str() {

@@ -262,7 +262,7 @@ fn writing() -> Router<Arc<AppState>> {
                 .post(compose::publish)
                 .layer(files()),
         )
-        .route("/do/{what}", post(Blocking(act::act)))
+        .route("/do/{what}", post(act::act))
         .route("/write/preview", post(compose::preview))
         .route("/block/{account}", get(Blocking(act::confirm_block)))
         .route("/write/copies", post(compose::copies))
@@ -299,7 +299,7 @@ fn settings_and_access() -> Router<Arc<AppState>> {
             get(Blocking(hosts::page)).post(hosts::invite),
         )
         .route("/settings/mirror/change", post(Blocking(hosts::change)))
-        .route("/devices/ask", post(Blocking(devices::ask)))
+        .route("/devices/ask", post(devices::ask))
         .route(
             phone_link::PATH,
             get(phone_link::offer).post(phone_link::create),

@@ -76,6 +76,8 @@ pub(crate) struct PageRequest {
     from: Option<String>,
     pub(super) channel: Channel,
     navigation: Navigation,
+    /// The node's handle with its sources' answer, once they have been asked.
+    pub(super) cleared: Option<Node>,
 }
 
 impl FromRequestParts<Arc<AppState>> for PageRequest {
@@ -102,6 +104,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
                 .get(MODE)
                 .is_some_and(|mode| mode == "navigate"),
             heard,
+            cleared: None,
             posted,
             alone: !peers.any(|peer| peer.overlap > 0),
             from: from(parts),
@@ -251,7 +254,7 @@ impl PageRequest {
     }
 
     pub(super) fn node(&self) -> &Node {
-        &self.app.node
+        self.cleared.as_ref().unwrap_or(&self.app.node)
     }
 
     /// Fetches what is missing of a thread, or a profile on another network, that the user has opened. The user's own

@@ -1,10 +1,12 @@
 //! Device revocation: the wallet signs a record for the next epoch with the feed to preserve, and
 //! reauthorizes the remaining devices.
 
-use crate::home::catch_up::{CatchUp, transitions};
-use crate::identity::{
-    device_trust::{self, DeviceApproval, OwnDevices},
-    vault,
+use crate::{
+    home::catch_up::{CatchUp, transitions},
+    identity::{
+        device_trust::{self, DeviceApproval, OwnDevices},
+        vault,
+    },
 };
 use data_encoding::HEXLOWER;
 use ourspace_e2ee::message::Approval;
@@ -245,6 +247,9 @@ pub fn revoke(
             Consent::Signatures(_) => Ok(()),
         }
     })?;
+    if let Err(error) = crate::waiting::track_all_revocations(home, now) {
+        tracing::debug!(%error, "the running node will revoke the device in your communities");
+    }
     Ok(grants)
 }
 

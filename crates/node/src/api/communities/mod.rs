@@ -12,12 +12,13 @@ use ourspace_e2ee::{
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
     feed::model::{ItemId, Target},
+    host::Blob,
     time::Millis,
     tox::Peer,
 };
 use ourspace_store::{Private, Selection, Stage, Writer};
 
-use super::Wake;
+use super::{Sent, Wake};
 use crate::{
     communities::{
         CommunityChange, CommunityError, CommunityOptions, CommunityView, Decision, MemberState,
@@ -26,13 +27,16 @@ use crate::{
         membership::{self, Membership, id_of},
     },
     handle::Communities,
+    home::held::Scope,
     hosting::{HostCall, HostError, NodeAddresses, client},
     identity::Identity,
     messages::groups::manage::shrink,
     publishing::{
+        clearance::{Clearance, Heard},
         compose::{self, Draft, Edit, EditOptions, Posted},
         publish::{PublishError, Published},
     },
+    waiting::{self, Action},
 };
 
 type Result<T> = std::result::Result<T, CommunityError>;
@@ -53,32 +57,42 @@ impl Communities<'_> {
         Ok(value)
     }
 
-    /// The same for a job that signs entries.
+    /// The same for a job that signs entries, none of which is encrypted or shuts anyone out.
     pub(crate) fn edit<T>(
         self,
         id: GroupId,
         job: impl FnOnce(&mut Editor<'_, '_>) -> Result<T>,
     ) -> Result<T> {
+        self.edit_with(Clearance::new(Scope::Community(id), Heard::Nothing), job)
+    }
+
+    /// The same for any job. Its entries are stored only if the clearance covers them.
+    pub(crate) fn edit_with<T>(
+        self,
+        clearance: Clearance,
+        job: impl FnOnce(&mut Editor<'_, '_>) -> Result<T>,
+    ) -> Result<T> {
+        let id = community_of(clearance)?;
         let identity = Identity::load(self.0.home())?;
         let now = self.0.safe_time();
         self.write(|writer| {
             let mut editor = Editor::open(writer, &identity, id, now)?;
-            // A revoked device must not get a head start on the running node's next check.
+            editor.clearance = clearance;
             if editor.may_act_unasked()? {
-                editor.revoke_devices()?;
                 editor.publish_key()?;
             }
-            job(&mut editor)
+            let value = job(&mut editor)?;
+            clearance.redeem(writer, editor.needed())?;
+            Ok(value)
         })
     }
 
-    fn edited(
-        self,
-        id: Peer,
-        job: impl FnOnce(&mut Editor<'_, '_>) -> Result<()>,
-    ) -> Result<CommunityView> {
-        self.edit(id_of(id)?, job)?;
-        self.0.snapshot()?.community(id)
+    fn submit(self, id: Peer, action: Action) -> Result<Sent<CommunityView>> {
+        let sent = self
+            .0
+            .gate()
+            .submit(Scope::Community(id_of(id)?), action, None)?;
+        sent.try_map(|_| self.0.snapshot()?.community(id))
     }
 
     /// Founds a community. The change may leave out its name.
@@ -95,25 +109,25 @@ impl Communities<'_> {
     }
 
     /// Changes a community that the user moderates.
-    pub fn change(self, id: Peer, change: CommunityChange) -> Result<CommunityView> {
-        self.edited(id, |editor| editor.change(change))
+    pub fn change(self, id: Peer, change: CommunityChange) -> Result<Sent<CommunityView>> {
+        self.submit(id, Action::Change(change))
     }
 
     /// Sets the picture from an image file, or removes it.
-    pub fn set_picture(self, id: Peer, image: Option<Vec<u8>>) -> Result<CommunityView> {
+    pub fn set_picture(self, id: Peer, image: Option<Vec<u8>>) -> Result<Sent<CommunityView>> {
         let webp = image.map(shrink).transpose();
         let webp = webp.map_err(CommunityError::Chat)?.unwrap_or_default();
-        self.edited(id, |editor| editor.decide(Body::Picture { webp }))
+        self.submit(id, Action::Picture(Blob(webp)))
     }
 
     /// Signs a moderator's decision.
-    pub fn decide(self, id: Peer, decision: Decision) -> Result<CommunityView> {
-        self.edited(id, |editor| editor.apply(decision))
+    pub fn decide(self, id: Peer, decision: Decision) -> Result<Sent<CommunityView>> {
+        self.submit(id, Action::Decide(decision))
     }
 
     /// Changes the user's own choices.
     pub fn set_options(self, id: Peer, options: CommunityOptions) -> Result<CommunityView> {
-        self.edited(id, |editor| {
+        self.edit(id_of(id)?, |editor| {
             let private = editor.ledger.writer.private();
             Membership::update(private, editor.id, |one| {
                 let shared = &mut one.shared;
@@ -125,17 +139,26 @@ impl Communities<'_> {
                 Some(false) => editor.set_presence(Presence::Quiet),
                 None => Ok(()),
             }
-        })
+        })?;
+        self.0.snapshot()?.community(id)
     }
 
     /// Leaves a community on all of the user's devices. Their posts stay in it.
-    pub fn leave(self, id: Peer) -> Result<()> {
+    pub fn leave(self, id: Peer) -> Result<Sent<()>> {
+        let sent = self
+            .0
+            .gate()
+            .submit(Scope::Community(id_of(id)?), Action::Leave, None)?;
+        sent.try_map(|_| Ok(()))
+    }
+
+    pub(super) fn depart(self, clearance: Clearance) -> Result<()> {
+        let id = community_of(clearance)?;
         let snapshot = self.0.snapshot()?;
-        let view = snapshot.community(id)?;
-        let is_alone = snapshot.community_members(id)?.len() <= 1;
+        let view = snapshot.community(id.peer())?;
+        let is_alone = snapshot.community_members(id.peer())?.len() <= 1;
         drop(snapshot);
-        let id = id_of(id)?;
-        self.edit(id, |editor| {
+        self.edit_with(clearance, |editor| {
             if matches!(view.state, MemberState::Member | MemberState::Moderator)
                 && editor.is_named()?
             {
@@ -183,7 +206,7 @@ impl Communities<'_> {
         })
     }
 
-    fn posted(self, id: ItemId, changed: bool) -> Result<Posted> {
+    pub(super) fn posted(self, id: ItemId, changed: bool) -> Result<Posted> {
         let feed = self.0.unchanged_feed().map_err(PublishError::from)?;
         Ok(Posted {
             account: self.0.account(),
@@ -194,11 +217,12 @@ impl Communities<'_> {
 
     pub(super) fn post(
         self,
-        id: GroupId,
         mut draft: Draft,
-        stage: Option<Stage<'_>>,
+        stage: &mut Option<Stage<'_>>,
         keys: &FileKeys,
+        clearance: Clearance,
     ) -> Result<Posted> {
+        let id = community_of(clearance)?;
         // A DNS query would reveal a name in an encrypted post.
         if !membership::is_private(self.0.home().store().read()?.private()?, id)? {
             self.0.add_mentions(&draft.text, &mut draft.labels.mentions);
@@ -206,18 +230,18 @@ impl Communities<'_> {
         compose::hide_placeholders(self.0.home(), &mut draft)?;
         // A device that has yet to get its feed must fail before it posts.
         self.0.unchanged_feed().map_err(PublishError::from)?;
-        let (item, is_new) = self.edit(id, |editor| editor.post(draft, stage, keys))?;
+        let (item, is_new) = self.edit_with(clearance, |editor| editor.post(draft, stage, keys))?;
         self.posted(item, is_new)
     }
 
     pub(super) fn edit_item(
         self,
-        id: GroupId,
         item: ItemId,
         edit: Edit,
         options: &EditOptions,
+        clearance: Clearance,
     ) -> Result<Posted> {
-        let changed = self.edit(id, |editor| editor.edit(item, edit, options))?;
+        let changed = self.edit_with(clearance, |editor| editor.edit(item, edit, options))?;
         self.posted(item, changed)
     }
 
@@ -252,31 +276,29 @@ impl Communities<'_> {
             .collect())
     }
 
-    /// Signs what is due without the user. Links are closed only if `is_synced`, so that their users are known.
-    pub(crate) fn maintain(self, id: GroupId, is_synced: bool) -> Result<()> {
+    /// Signs what is due without the user, and queues the revocations, which need the holders' answer.
+    pub(crate) fn maintain(self, id: GroupId, rotation: Rotation) -> Result<()> {
         if !self.0.home().may_sign_unasked()? {
             return Ok(());
         }
         let holders = self.own_holders()?;
         let identity = Identity::load(self.0.home())?;
         let now = self.0.safe_time();
+        let time = self.0.confirmed_time();
         self.0.home().write(|writer| {
             if Membership::load(writer.private(), id)?.is_none() {
                 return Ok(());
             }
             let mut editor = Editor::open(writer, &identity, id, now)?;
+            waiting::track_revocations(&editor, time)?;
             if !editor.may_act_unasked()? {
                 return Ok(());
             }
             for (peer, addresses) in &holders {
                 editor.announce(peer, addresses)?;
             }
-            editor.revoke_devices()?;
             editor.publish_key()?;
-            match is_synced {
-                true => editor.close_links(),
-                false => editor.share_keys(Rotation::Never),
-            }
+            editor.share_keys(rotation)
         })
     }
 
@@ -297,7 +319,7 @@ impl Communities<'_> {
         let all = store.read()?.private()?.documents::<Membership>()?;
         for one in all {
             let Some(left) = one.left else {
-                if let Err(error) = self.maintain(one.id, false) {
+                if let Err(error) = self.maintain(one.id, Rotation::Never) {
                     tracing::debug!(%error, "could not maintain a community");
                 }
                 continue;
@@ -312,6 +334,13 @@ impl Communities<'_> {
             }
         }
         Ok(())
+    }
+}
+
+fn community_of(clearance: Clearance) -> Result<GroupId> {
+    match clearance.scope {
+        Scope::Community(id) => Ok(id),
+        Scope::Friends => Err(CommunityError::NotFound),
     }
 }
 

@@ -8,10 +8,10 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
 };
 
-use super::{Composer, Node};
+use super::{Composer, Node, Sent};
 use crate::{
     blog::articles::{ArticleDraft, ArticleError, Content, PlannedPost, drafts},
-    home::held,
+    people::friends::posts::Readers,
     publishing::{
         attach,
         compose::{Draft, Key, Posted, Relation},
@@ -31,8 +31,8 @@ fn invalid(why: &str) -> ArticleError {
 impl Composer<'_> {
     /// Checks a post and its files, each with its alt text, and stores them to be published `at` a time.
     pub fn schedule(
-        self,
-        draft: Draft,
+        mut self,
+        mut draft: Draft,
         files: Vec<(impl Read, String)>,
         at: Millis,
     ) -> Result<ArticleDraft, ArticleError> {
@@ -42,35 +42,8 @@ impl Composer<'_> {
         if !matches!(self.relation, Relation::Post | Relation::Quote(_)) {
             return Err(invalid("replies, likes and reposts cannot be scheduled"));
         }
-        self.store(draft, files, at, None)
-    }
-
-    /// Stores a post or a reply until this device has caught up, or the user sends it anyway.
-    pub fn hold(
-        self,
-        draft: Draft,
-        files: Vec<(impl Read, String)>,
-    ) -> Result<ArticleDraft, ArticleError> {
-        let now = self.node.now();
-        self.store(draft, files, now, Some(held::WAITING))
-    }
-
-    /// Whether files of this total size may be stored with a post that waits.
-    #[must_use]
-    pub fn can_hold(bytes: u64) -> bool {
-        bytes <= MAX_BYTES
-    }
-
-    fn store(
-        mut self,
-        mut draft: Draft,
-        files: Vec<(impl Read, String)>,
-        at: Millis,
-        problem: Option<&str>,
-    ) -> Result<ArticleDraft, ArticleError> {
         let node = self.node;
         let now = node.now();
-        let is_reply = matches!(self.relation, Relation::Reply(_));
         let mut contents = Vec::new();
         let mut alts = Vec::new();
         let mut size = 0;
@@ -91,10 +64,14 @@ impl Composer<'_> {
         self.check(self.complete(draft.clone()))?;
         let post = Some(PlannedPost {
             audience: self.audience,
+            audience_id: match self.readers {
+                Some(Readers::Audience(id)) => Some(id),
+                _ => None,
+            },
             thread: self.thread,
             alts,
-            quote: self.relation.target().filter(|_| !is_reply).cloned(),
-            reply: self.relation.target().filter(|_| is_reply).cloned(),
+            quote: self.relation.target().cloned(),
+            reply: None,
             labels: draft.labels,
             poll: self.poll.map(|poll| Poll {
                 ends: poll.ends.saturating_sub(now).next_multiple_of(1_000),
@@ -118,23 +95,19 @@ impl Composer<'_> {
                     .private()
                     .set_draft_image(id, &format!("file-{index}"), Some(bytes))?;
             }
-            drafts::set_schedule(writer, id, Some(at), now)?;
-            drafts::update(writer, id, |draft| {
-                draft.problem = problem.map(str::to_owned)
-            })
+            drafts::set_schedule(writer, id, Some(at), now)
         })
     }
 }
 
 impl Node {
     /// Publishes a scheduled post, and deletes its draft. After a crash in between, the idempotency key
-    /// keeps it from being published again. `is_checked` if this device has just caught up.
+    /// keeps it from being published again.
     pub(crate) fn publish_planned(
         &self,
         draft: ArticleDraft,
         post: PlannedPost,
-        is_checked: bool,
-    ) -> Result<Posted, ArticleError> {
+    ) -> Result<Sent<Posted>, ArticleError> {
         let store = self.home().store();
         let now = self.now();
         if self.safe_time() < now {
@@ -144,10 +117,10 @@ impl Node {
         }
         let id = draft.id;
         let (audience, relation) = post.destination();
+        // A group may have been renamed, or deleted and its name given to other people.
+        let audience = post.audience_id.map_or(audience, |_| Some("friends"));
         let mut composer = self.composer(audience, relation, now)?;
-        if is_checked {
-            composer.skip_catching_up();
-        }
+        composer.readers = post.audience_id.map(Readers::Audience).or(composer.readers);
         composer.also(&post.also).map_err(PublishError::from)?;
         composer.configure(
             post.poll.map(|poll| Poll {

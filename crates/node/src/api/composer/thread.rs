@@ -3,9 +3,9 @@
 use ourspace_e2ee::post::MAX_PLAINTEXT;
 use ourspace_protocol::feed::model::{ItemId, Labels, Target, canonical};
 
-use super::{Composer, foreign_target};
+use super::{Composer, Node, Sent, foreign_target};
 use crate::{
-    people::friends::FriendError,
+    people::friends::{FriendError, posts::Readers},
     publishing::{
         compose::{self, Draft, Key, Posted, Relation},
         publish::PublishError,
@@ -17,7 +17,7 @@ const MAX_POSTS: usize = 25;
 /// An upper bound of what references and a signature add to an encrypted reply.
 const OVERHEAD: usize = 2_048;
 
-impl<'n> Composer<'n> {
+impl Composer<'_> {
     /// Adds the texts of further posts, each a reply to the one before. Blank ones are left out.
     pub fn continue_with(&mut self, mut texts: Vec<String>) -> Result<(), FriendError> {
         texts.retain(|text| !text.trim().is_empty());
@@ -55,55 +55,80 @@ impl<'n> Composer<'n> {
     ///
     /// # Errors
     /// [`FriendError`]. Nothing is published then, unless it says how much of the thread is.
-    pub fn publish(mut self, draft: Draft) -> Result<Posted, FriendError> {
-        let rest = self.rest_of_thread(&draft.labels);
-        let first = self.publish_one(draft)?;
-        rest(first.id).map(|()| first)
+    pub fn publish(mut self, draft: Draft) -> Result<Sent<Posted>, FriendError> {
+        if self.thread.is_empty() {
+            let node = self.node;
+            return self.publish_one(node, draft);
+        }
+        let node = self.asked()?;
+        let labels = draft.labels.clone();
+        let mut rest = self.reply(Relation::Post)?;
+        rest.thread = std::mem::take(&mut self.thread);
+        let first = self.publish_one(&node, draft)?;
+        let id = first.id().ok_or(FriendError::Unavailable)?;
+        rest.publish_replies(&node, &labels, id).map(|()| first)
     }
 
-    /// The job that publishes the replies below a thread's first post, except those that are published already.
-    pub fn rest_of_thread(
-        &mut self,
+    /// Publishes the replies below a thread's first post, except those that are published already.
+    pub fn complete_thread(self, labels: &Labels, first: ItemId) -> Result<(), FriendError> {
+        let node = self.asked()?;
+        self.publish_replies(&node, labels, first)
+    }
+
+    /// A handle with one answer of the sources for the whole thread.
+    fn asked(&self) -> Result<Node, FriendError> {
+        match self.scope().filter(|_| self.is_private()) {
+            Some(scope) => Ok(self.node.gate().asked(scope)?),
+            None => Ok(self.node.clone()),
+        }
+    }
+
+    /// A composer with the same readers. Those cannot come from the parent, which may still wait at the gate.
+    fn reply(&self, relation: Relation) -> Result<Self, FriendError> {
+        let mut reply = self.node.composer(None, Relation::Post, self.node.now())?;
+        reply.relation = relation;
+        (reply.readers, reply.community) = (self.readers, self.community);
+        reply.is_encrypted = self.is_encrypted;
+        reply.also.clone_from(&self.also);
+        reply.copying.clone_from(&self.copying);
+        Ok(reply)
+    }
+
+    fn publish_replies(
+        mut self,
+        node: &Node,
         labels: &Labels,
-    ) -> impl FnOnce(ItemId) -> Result<(), FriendError> + use<'n> {
-        let node = self.node;
-        let thread = std::mem::take(&mut self.thread);
-        let also = self.also.clone();
-        let no_card = self.copying.no_card;
+        first: ItemId,
+    ) -> Result<(), FriendError> {
+        let own = node.account();
+        if let Some(readers @ Readers::Audience(_)) = &mut self.readers {
+            *readers = Readers::Thread((own, first));
+        }
         let labels = Labels {
             language: labels.language.clone(),
             warning: labels.warning.clone(),
             ..Labels::default()
         };
-        let reply = move |parent: ItemId, text| {
-            node.friends().decrypt()?;
-            let mut composer = node.composer(
-                None,
-                Relation::Reply(Target::Item(node.account(), parent)),
-                node.now(),
-            )?;
-            composer.also(&also).map_err(PublishError::from)?;
-            composer.copying.no_card = no_card;
-            composer.skip_catching_up();
-            let key = Some(Key::new(canonical(&("thread", parent)).as_bytes(), &[]));
-            composer.publish_one(Draft {
-                text,
+        let mut parent = first;
+        for (text, done) in self.thread.iter().zip(1..) {
+            let draft = Draft {
+                text: text.clone(),
                 labels: labels.clone(),
-                key,
+                key: Some(Key::new(canonical(&("thread", parent)).as_bytes(), &[])),
                 ..Draft::default()
-            })
-        };
-        move |mut parent| {
-            for (text, done) in thread.into_iter().zip(1..) {
-                parent = reply(parent, text)
-                    .map_err(|error| {
-                        PublishError::refused(format!(
-                            "the thread was published only up to post {done}: {error}"
-                        ))
-                    })?
-                    .id;
-            }
-            Ok(())
+            };
+            let publish = || {
+                node.friends().decrypt()?;
+                let reply = self.reply(Relation::Reply(Target::Item(own, parent)))?;
+                let id = reply.publish_one(node, draft)?.id();
+                id.ok_or(FriendError::Unavailable)
+            };
+            parent = publish().map_err(|error| {
+                PublishError::refused(format!(
+                    "the thread was published only up to post {done}: {error}"
+                ))
+            })?;
         }
+        Ok(())
     }
 }

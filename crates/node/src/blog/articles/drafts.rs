@@ -77,6 +77,9 @@ pub struct ArticleDraft {
     /// Present if it is a scheduled post rather than an article.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub post: Option<super::planned::PlannedPost>,
+    /// The version that is published at that time, if the editor has autosaved changes since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scheduled_version: Option<Box<Content>>,
     /// What the author wrote.
     #[serde(flatten)]
     pub content: Content,
@@ -92,14 +95,9 @@ impl ArticleDraft {
             scheduled: false,
             problem: None,
             post: None,
+            scheduled_version: None,
             content,
         }
-    }
-
-    /// Whether it is due, but waits until this device has caught up with the user's others.
-    #[must_use]
-    pub fn is_waiting(&self) -> bool {
-        self.scheduled && self.problem.as_deref() == Some(held::WAITING)
     }
 
     /// Its title, or else the start of a scheduled post.
@@ -290,12 +288,14 @@ pub(crate) fn prepare_image(bytes: Vec<u8>) -> Result<(String, Vec<u8>)> {
 }
 
 pub(crate) fn add_image(private: Private<'_>, id: ItemId, name: &str, bytes: &[u8]) -> Result<()> {
-    let Content { text, fields, .. } = get(private, id)?.ok_or(ArticleError::NotFound)?.content;
+    let draft = get(private, id)?.ok_or(ArticleError::NotFound)?;
+    let versions = [Some(&draft.content), draft.scheduled_version.as_deref()];
     let names = private.draft_images(id)?;
     if names.len() >= MAX_IMAGES {
-        let unused = names
-            .iter()
-            .find(|name| **name != fields.cover && !text.contains(*name));
+        let unused = names.iter().find(|name| {
+            let mut all = versions.iter().flatten();
+            all.all(|one| **name != one.fields.cover && !one.text.contains(*name))
+        });
         private.set_draft_image(id, unused.ok_or_else(too_many_images)?, None)?;
     }
     Ok(private.set_draft_image(id, name, Some(bytes))?)

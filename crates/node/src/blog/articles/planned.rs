@@ -14,12 +14,16 @@ use crate::{
 pub struct PlannedPost {
     /// `public`, `friends` or a group's name.
     pub audience: String,
+    /// The group itself, since its name can pass to another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
+    pub(crate) audience_id: Option<ourspace_e2ee::message::AudienceId>,
     /// The texts of the further posts of its thread.
     pub thread: Vec<String>,
     /// The alt text of each file.
     pub alts: Vec<String>,
     pub(crate) quote: Option<Target>,
-    /// The post that it answers. Only a held post can be a reply.
+    /// The post that it answers. Only a draft that was stored by 0.5.0 can be a reply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) reply: Option<Target>,
     #[schemars(with = "serde_json::Value")]
@@ -36,14 +40,6 @@ pub struct PlannedPost {
 ourspace_store::redacted_debug!(PlannedPost);
 
 impl PlannedPost {
-    /// Whether the post will be encrypted.
-    #[must_use]
-    pub fn is_for_friends(&self) -> bool {
-        self.reply.is_some()
-            || !self.audience.trim().eq_ignore_ascii_case("public")
-                && crate::communities::of_audience(&self.audience).is_none()
-    }
-
     /// The post's audience and relation, as a composer takes them.
     pub(crate) fn destination(&self) -> (Option<&str>, Relation) {
         match (self.reply.clone(), self.quote.clone()) {

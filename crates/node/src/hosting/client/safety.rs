@@ -22,10 +22,11 @@ use super::{
     fingerprint, link_client,
 };
 use crate::{
-    communities::membership,
+    communities::{membership, progress},
     home::held::SCHEDULED_DRAFTS,
     hosting::{BackupCause, HostBackup, HostState, HostView, NotBackedUp},
     messages::contacts,
+    people::events::answered,
 };
 
 impl Host {
@@ -104,6 +105,9 @@ impl Host {
             None if has_undelivered(reader, own)? => HostState::Undelivered,
             None if link_client::has_unsent(reader.private()?, own, &self.peer)? => {
                 HostState::Syncing
+            }
+            None if progress::has_rejected(reader.private()?, &self.peer)? => {
+                HostState::Undelivered
             }
             None if membership::has_unsent(reader.private()?, &self.peer)? => HostState::Syncing,
             None => HostState::Synced,
@@ -188,7 +192,7 @@ impl Host {
 }
 
 /// Whether a notice has reached no mailbox, a message or its file cannot arrive through the feed
-/// alone, or a cross-post or a scheduled article is waiting.
+/// alone, or a cross-post, a scheduled article or an action at the gate is waiting.
 fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
     let private = reader.private()?;
     let mut recipients = private.outbox_recipients()?;
@@ -216,6 +220,10 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
             }
         }
     }
+    let signed = reader
+        .heads(own)?
+        .newest()
+        .map_or(0, |head| head.record().timestamp);
     let schedule: BTreeMap<ItemId, Millis> = reader.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
     Ok(crate::people::friends::outbox::has_unsent(private)?
         || private.has_unsent_entry()?
@@ -223,6 +231,9 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
         || private.has_pending_copy()?
         || !private.held_messages()?.is_empty()
         || !schedule.is_empty()
+        || answered::has_unsent(private, signed)?
+        || !crate::home::held::drafts(private)?.is_empty()
+        || !crate::waiting::all(private)?.is_empty()
         || reader
             .notice_recipients()?
             .iter()

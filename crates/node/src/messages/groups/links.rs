@@ -142,7 +142,13 @@ enum Task {
     Revoke(Account),
 }
 
-fn tasks(private: Private<'_>, own: Account, now: Millis) -> Result<Vec<(Peer, Task)>, StoreError> {
+/// `confirmed` gives the time that a peer confirms, without which no link ends.
+fn tasks(
+    private: Private<'_>,
+    own: Account,
+    now: Millis,
+    confirmed: impl Fn() -> Millis,
+) -> Result<Vec<(Peer, Task)>, StoreError> {
     let mut all = Vec::new();
     for group in Group::all(private)? {
         let mut due = Vec::new();
@@ -153,7 +159,8 @@ fn tasks(private: Private<'_>, own: Account, now: Millis) -> Result<Vec<(Peer, T
                 row.revoked
                     .is_some_and(|at| row.hosted.is_closed || at.abs_diff(now) >= CLOSING_TIMEOUT)
             };
-            if now > link.terms.expires + GRACE_PERIOD || row.as_ref().is_some_and(is_revoked) {
+            let end = link.terms.expires + GRACE_PERIOD;
+            if now > end && confirmed() > end || row.as_ref().is_some_and(is_revoked) {
                 due.push(Task::Revoke(*key));
             } else if let Some(row) =
                 row.filter(|row| !row.terms.approve && !row.applicants.is_empty())
@@ -172,14 +179,20 @@ pub(crate) fn has_tasks(
     private: Private<'_>,
     own: Account,
     now: Millis,
+    confirmed: impl Fn() -> Millis,
 ) -> Result<bool, StoreError> {
-    Ok(!tasks(private, own, now)?.is_empty())
+    Ok(!tasks(private, own, now, confirmed)?.is_empty())
 }
 
 /// Does what [`has_tasks`] checks for.
-pub(crate) fn run_tasks(home: &Home, writer: &Writer<'_>, now: Millis) -> Result<(), ChatError> {
+pub(crate) fn run_tasks(
+    home: &Home,
+    writer: &Writer<'_>,
+    now: Millis,
+    confirmed: Millis,
+) -> Result<(), ChatError> {
     let private = writer.private();
-    for (id, task) in tasks(private, home.account()?, now)? {
+    for (id, task) in tasks(private, home.account()?, now, || confirmed)? {
         let Some(group) = Group::load(private, id)? else {
             continue;
         };

@@ -111,13 +111,17 @@ impl AnsweredEvent {
             .map_or(self.given.over_at, |seen| seen.event.over_at())
     }
 
+    fn is_open(&self, now: Millis) -> bool {
+        now <= self.over_at() && self.seen.as_ref().is_none_or(|seen| !seen.event.canceled)
+    }
+
     fn is_watched(&self, now: Millis) -> bool {
         now <= self.over_at().saturating_add(GRACE_PERIOD)
     }
 
     /// Whether the organizer has a known device that has not been sent the answer lately.
     fn is_due(&self, private: Private<'_>, now: Millis) -> Result<bool, StoreError> {
-        if now > self.over_at() || self.seen.as_ref().is_some_and(|seen| seen.event.canceled) {
+        if !self.is_open(now) {
             return Ok(false);
         }
         let sent = self
@@ -229,6 +233,12 @@ pub(crate) fn apply_shared(
         devices: None,
     };
     put(private, (organizer, id), given, None, Some(sent))
+}
+
+/// Whether an answer has yet to be sent, as it has until the organizer's feed is here.
+pub(crate) fn has_unsent(private: Private<'_>, now: Millis) -> Result<bool, StoreError> {
+    let all = private.documents::<AnsweredEvent>()?;
+    Ok(all.iter().any(|one| one.sent.is_none() && one.is_open(now)))
 }
 
 /// Sends the answers that are due. Returns whether there were any.

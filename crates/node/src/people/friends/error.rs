@@ -43,6 +43,9 @@ pub enum FriendError {
     /// No audience has this name.
     #[error("there is no group {0:?}; see `ourspace audience`")]
     UnknownAudience(String),
+    /// The audience was deleted after the post was written.
+    #[error("the audience {0:?} has been deleted, so the post was not published")]
+    DeletedAudience(String),
     /// A group cannot have this name.
     #[error(
         "a group needs a name of 1 to {MAX_NAME} characters other than public, friends and group"

@@ -17,6 +17,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::{Private, Stage};
+use serde::{Deserialize, Serialize};
 
 use super::{
     FriendError, roster,
@@ -28,27 +29,18 @@ use super::{
 use crate::{
     home::Home,
     publishing::{
+        clearance::{Clearance, Heard},
         compose::{self, Draft, Edit, EditOptions, Posted, Relation},
         publish::{PublishError, Published, publish},
     },
 };
 
 /// The readers of a new encrypted item.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Readers {
     Audience(AudienceId),
     /// Those of the thread that starts with this post.
     Thread(PostId),
-}
-
-impl Readers {
-    /// Whether they are one of the user's audiences.
-    pub(crate) fn is_audience(self, own: Account) -> bool {
-        match self {
-            Self::Audience(_) => true,
-            Self::Thread((author, _)) => author == own,
-        }
-    }
 }
 
 /// The readers of a draft; `None` if it is public. An item about an encrypted one is never public.
@@ -101,6 +93,7 @@ pub(crate) fn post(
     readers: Readers,
     stage: Option<Stage<'_>>,
     files: FileKeys,
+    clearance: Clearance,
 ) -> Result<Posted, FriendError> {
     let (key, thread) = match readers {
         Readers::Audience(_) => (draft.key, None),
@@ -112,12 +105,12 @@ pub(crate) fn post(
         if let Some(id) = known.map_or_else(|| same_like(session, &item), |id| Ok(Some(id)))? {
             return Ok(id);
         }
-        let id = session.new_id(false);
+        let id = clearance.action.unwrap_or_else(|| session.new_id(false));
         item.id = id;
         if item.kind.is_post() && item.labels.language.is_none() {
             item.labels.language = session.writer.feed(session.own)?.profile()?.language.value;
         }
-        seal(session, item, files, readers)?;
+        seal(session, item, files, readers, clearance)?;
         compose::remember(session.writer, key, id)?;
         session.writer.outdate_backups()?;
         Ok(id)
@@ -152,6 +145,7 @@ pub(crate) fn edit(
     id: ItemId,
     edit: Edit,
     options: &EditOptions,
+    clearance: Clearance,
 ) -> Result<Posted, FriendError> {
     let posted = session::run(home, now, None, |session| {
         let private = session.private;
@@ -171,7 +165,13 @@ pub(crate) fn edit(
                     },
                 )
             });
-            seal(session, new, files.collect(), Readers::Thread(old.root))?;
+            seal(
+                session,
+                new,
+                files.collect(),
+                Readers::Thread(old.root),
+                clearance,
+            )?;
         }
         Ok(id)
     })?;
@@ -199,6 +199,7 @@ fn seal(
     item: Item,
     files: FileKeys,
     readers: Readers,
+    clearance: Clearance,
 ) -> Result<(), FriendError> {
     let private = session.private;
     let own = session.own;
@@ -213,7 +214,13 @@ fn seal(
         proof: None,
     };
     let (to, thread) = match readers {
-        Readers::Audience(audience) => (To::Audience(audience), None),
+        Readers::Audience(audience) => {
+            let mut groups = private.groups()?.into_iter();
+            if let Some(group) = groups.find(|one| one.id == audience && one.deleted) {
+                return Err(FriendError::DeletedAudience(group.name));
+            }
+            (To::Audience(audience), None)
+        }
         Readers::Thread(root) if root.0 == own => {
             let root = private.item(root)?.ok_or(FriendError::Unavailable)?;
             (To::Audience(root.audience), Some(root.key))
@@ -232,6 +239,7 @@ fn seal(
     if post.size() > MAX_PLAINTEXT {
         return Err(FriendError::TooLong(post.size()));
     }
+    clearance.redeem(session.writer, Heard::Removals)?;
     let current = share::current_key(session, to)?;
     let keys = [&current, thread.as_ref().unwrap_or(&current)];
     let times = (post.item.date, post.item.written());

@@ -17,13 +17,21 @@ use super::{
     session::{self, Session},
     share::{self, To},
 };
-use crate::{home::Home, publishing::attach};
+use crate::{
+    home::Home,
+    publishing::{
+        attach,
+        clearance::{Clearance, Heard},
+    },
+};
 
 /// Publishes the relays that are due, each as a change of its own. True if there were any.
 pub(crate) fn publish_due(
     home: &Home,
     signing_time: impl Fn() -> Millis,
+    clearance: Clearance,
 ) -> Result<bool, FriendError> {
+    clearance.require(Heard::Removals)?;
     let due = home.store().read()?.private()?.relays_due()?;
     let mut published = false;
     for row in due {

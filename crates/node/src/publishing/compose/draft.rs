@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::publishing::publish::Published;
 
 /// A new item's kind and target.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Relation {
     /// A standalone post.
     #[default]
@@ -56,7 +56,7 @@ impl Relation {
 ///
 /// Each `#word` in its text becomes a tag and each `@address` a mention, in addition to those in
 /// `labels`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draft {
     /// Its kind and target.
     pub relation: Relation,
@@ -102,7 +102,7 @@ fn half(bytes: &[u8]) -> [u8; 16] {
 }
 
 /// Changes to an item. `None` leaves a field unchanged.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Edit {
     /// The whole new text.
     pub text: Option<String>,

@@ -47,8 +47,10 @@ pub fn edit(
 ) -> Result<Posted, PublishError> {
     let account = home.account().map_err(IdentityError::from)?;
     let published = publish(home, now, |feed| {
+        let new = edited(&newest(feed, id)?, edit, options, now)?;
+        new.iter().try_for_each(|new| fit::notice(account, new))?;
         Ok(Changes {
-            items: Vec::from_iter(edited(&newest(feed, id)?, edit, options, now)?),
+            items: Vec::from_iter(new),
             ..Changes::default()
         })
     })?;

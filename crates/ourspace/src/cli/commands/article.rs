@@ -3,7 +3,10 @@
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Args, Subcommand};
-use ourspace_node::blog::articles::{ArticleDraft, ArticleError, ArticleFile, Destination};
+use ourspace_node::{
+    api::Intent,
+    blog::articles::{ArticleDraft, ArticleError, ArticleFile, Destination},
+};
 use ourspace_protocol::{feed::model::ItemId, time::Millis};
 
 use super::{Outcome, posted::Posted};
@@ -11,6 +14,7 @@ use crate::{
     cli::{
         context::Context,
         format::{harmless, local_date},
+        gate::Anyway,
         parse,
     },
     failure::Failure,
@@ -66,7 +70,12 @@ pub(crate) enum Action {
     Show(Which),
     /// Publish a draft now
     #[command(after_help = "Examples:\n  ourspace drafts publish k3qx")]
-    Publish(Which),
+    Publish {
+        #[command(flatten)]
+        which: Which,
+        #[command(flatten)]
+        anyway: Anyway,
+    },
     /// Publish a draft later
     #[command(after_help = "Examples:\n  ourspace drafts schedule k3qx 2031-05-01T09:00")]
     Schedule {
@@ -152,7 +161,7 @@ fn publish_file(arguments: &Arguments, context: &Context) -> Result<(), Failure>
 
 fn act(action: &Action, context: &Context) -> Result<(), Failure> {
     let (Action::Show(which)
-    | Action::Publish(which)
+    | Action::Publish { which, .. }
     | Action::Schedule { which, .. }
     | Action::Unschedule(which)
     | Action::Delete(which)) = action;
@@ -194,18 +203,11 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
                 )),
             );
         }
-        Action::Publish(_) => {
-            if context
-                .read_only_node()?
-                .articles()
-                .is_draft_for_friends(id)?
-            {
-                context.catch_up_or_warn()?;
-            }
-            return output.done(
-                &Posted::new(context.signing_node()?.articles().publish_draft(id)?),
-                &format!("published {id}"),
-            );
+        Action::Publish { anyway, .. } => {
+            let node = context.gated_node(Intent::Draft(id), *anyway)?;
+            return context.report(node.articles().publish_draft(id)?, |posted| {
+                output.done(&Posted::new(posted), &format!("published {id}"))
+            });
         }
         Action::Delete(_) => {
             context.node()?.articles().delete_draft(id)?;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::Node,
+    api::{Intent, Node},
     communities::{
         ChatEntry, CommunityChange, CommunityMember, CommunityOptions, CommunityView, MemberState,
         NotificationLevel, PostingMode,
@@ -19,7 +19,7 @@ use serde::de::DeserializeOwned;
 
 use super::{Outcome, message::format::lines, timeline};
 use crate::{
-    cli::{context::Context, format::harmless},
+    cli::{context::Context, format::harmless, gate::Anyway},
     failure::Failure,
 };
 
@@ -86,7 +86,12 @@ enum Command {
         reason: Vec<String>,
     },
     /// Leave a community; your posts stay in it
-    Leave(Id),
+    Leave {
+        #[command(flatten)]
+        id: Id,
+        #[command(flatten)]
+        anyway: Anyway,
+    },
     #[command(flatten)]
     Moderate(moderate::Command),
 }
@@ -202,14 +207,19 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             let text = format!("moderators who get your report: {moderators}");
             context.output.done(&Reported { moderators }, &text)?;
         }
-        Command::Leave(id) => {
+        Command::Leave { id, anyway } => {
             let id = find(&id)?;
-            communities.leave(id)?;
-            context
-                .output
-                .done(&node.snapshot()?.communities()?, "you have left")?;
+            drop(node);
+            let node = context.gated_node(Intent::Leave(id), anyway)?;
+            context.report(node.communities().leave(id)?, |()| {
+                let left = node.snapshot()?.communities()?;
+                context.output.done(&left, "you have left")
+            })?;
         }
-        Command::Moderate(command) => moderate::run(command, &node, context)?,
+        Command::Moderate(command) => {
+            drop(node);
+            moderate::run(command, context)?;
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -277,7 +287,7 @@ fn describe(view: &CommunityView) -> String {
     );
     lines.extend(
         view.rejection
-            .map(|why| format!("warning: a holder has refused something of yours: {why}")),
+            .map(|why| format!("warning: something of yours is not delivered: {why}")),
     );
     lines.join("\n")
 }

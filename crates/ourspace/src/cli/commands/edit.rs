@@ -4,13 +4,14 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
+    api::Intent,
     publishing::{compose, reply_policy::ReplyPolicy},
     reading::item_ref,
 };
 
 use super::{Outcome, posted::Posted};
 use crate::{
-    cli::{context::Context, parse, post_text, post_text::Words},
+    cli::{context::Context, gate::Anyway, parse, post_text, post_text::Words},
     failure::Failure,
 };
 
@@ -48,6 +49,8 @@ pub(crate) struct Arguments {
     /// Who can reply: everyone, following, mentioned or nobody
     #[arg(long, value_name = "WHO")]
     replies: Option<ReplyPolicy>,
+    #[command(flatten)]
+    anyway: Anyway,
 }
 
 impl Arguments {
@@ -103,18 +106,16 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             warning: arguments.warning,
             alts: arguments.alts,
         };
-        let node = context.read_only_node()?;
-        let is_for_audience = node.is_edit_for_audience(id)?;
-        drop(node);
-        if is_for_audience {
-            context.catch_up_or_warn()?;
-        }
-        let posted = Posted::new(context.signing_node()?.publish_edit(id, edit)?);
-        let text = match posted.changed {
-            true => format!("edited {id}"),
-            false => format!("no changes to {id}"),
-        };
-        context.output.done(&posted, &text)?;
+        let own = context.read_only_node()?.account();
+        let node = context.gated_node(Intent::Item((own, id)), arguments.anyway)?;
+        context.report(node.edit(id, edit)?, |posted| {
+            let posted = Posted::new(posted);
+            let text = match posted.changed {
+                true => format!("edited {id}"),
+                false => format!("no changes to {id}"),
+            };
+            context.output.done(&posted, &text)
+        })?;
         Ok(ExitCode::SUCCESS)
     })
 }

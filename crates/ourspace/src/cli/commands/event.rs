@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::{Guest, Node},
+    api::{Guest, Intent, Node},
     communities,
     publishing::{compose::Relation, events::EventChange},
     reading::item_ref,
@@ -14,7 +14,7 @@ use ourspace_web::responses::CalendarFile;
 
 use super::{Outcome, interact};
 use crate::{
-    cli::{context::Context, format},
+    cli::{context::Context, format, gate::Anyway},
     failure::Failure,
 };
 
@@ -46,6 +46,8 @@ enum Command {
         /// Post it in the community with this ID or name
         #[arg(long, value_name = "ID", conflicts_with = "audience")]
         community: Option<String>,
+        #[command(flatten)]
+        anyway: Anyway,
     },
     /// Change one of your events; those who have answered are notified
     Edit {
@@ -59,6 +61,8 @@ enum Command {
         /// Stop showing how many are going
         #[arg(long, conflicts_with = "show_counts")]
         hide_counts: bool,
+        #[command(flatten)]
+        anyway: Anyway,
     },
     /// Cancel one of your events; those who have answered are notified
     Cancel {
@@ -67,6 +71,8 @@ enum Command {
         /// Let it take place after all
         #[arg(long)]
         undo: bool,
+        #[command(flatten)]
+        anyway: Anyway,
     },
     /// Tell an event's organizer whether you are going
     #[command(alias = "rsvp")]
@@ -134,6 +140,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             fields,
             audience,
             community,
+            anyway,
         } => {
             let community =
                 community.map(|name| super::community::find(&context.read_only_node()?, &name));
@@ -144,6 +151,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             create(
                 fields.into_change(Some(title), false),
                 audience.as_deref(),
+                anyway,
                 context,
             )?;
         }
@@ -152,15 +160,25 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             title,
             fields,
             hide_counts,
+            anyway,
         } => {
-            edit(&event, fields.into_change(title, hide_counts), context)?;
+            edit(
+                &event,
+                fields.into_change(title, hide_counts),
+                anyway,
+                context,
+            )?;
         }
-        Command::Cancel { event, undo } => {
+        Command::Cancel {
+            event,
+            undo,
+            anyway,
+        } => {
             let change = EventChange {
                 canceled: Some(!undo),
                 ..EventChange::default()
             };
-            edit(&event, change, context)?;
+            edit(&event, change, anyway, context)?;
         }
         Command::Answer { event, answer } => {
             let node = context.signing_node()?;
@@ -187,34 +205,36 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn create(new: EventChange, audience: Option<&str>, context: &Context) -> Result<(), Failure> {
-    let encrypts = context
-        .read_only_node()?
-        .encrypts_for_audience(audience, &Relation::Post)?;
-    if encrypts.is_some() {
-        context.catch_up_or_warn()?;
-    }
-    let node = context.signing_node()?;
-    let mut composer = node.composer(audience, Relation::Post, node.now())?;
-    composer.skip_catching_up();
-    let posted = composer.publish_event(new, None)?;
-    interact::show(&node, posted.account, posted.id, "published", context)
+fn create(
+    new: EventChange,
+    audience: Option<&str>,
+    anyway: Anyway,
+    context: &Context,
+) -> Result<(), Failure> {
+    let intent = Intent::Post(audience.map(str::to_owned), Relation::Post);
+    let node = context.gated_node(intent, anyway)?;
+    let composer = node.composer(audience, Relation::Post, node.now())?;
+    context.report(composer.publish_event(new, None)?, |posted| {
+        interact::show(&node, posted.account, posted.id, "published", context)
+    })
 }
 
-fn edit(event: &str, change: EventChange, context: &Context) -> Result<(), Failure> {
+fn edit(
+    event: &str,
+    change: EventChange,
+    anyway: Anyway,
+    context: &Context,
+) -> Result<(), Failure> {
     let id = item_ref::own_item(context.read_only_node()?.home(), event)?;
-    let is_for_audience = context.read_only_node()?.is_edit_for_audience(id)?;
-    if is_for_audience {
-        context.catch_up_or_warn()?;
-    }
-    let node = context.signing_node()?;
-    let posted = node.edit_event(id, change)?;
-    let verb = if posted.published.changed {
-        "changed"
-    } else {
-        "unchanged"
-    };
-    interact::show(&node, posted.account, id, verb, context)
+    let own = context.read_only_node()?.account();
+    let node = context.gated_node(Intent::Item((own, id)), anyway)?;
+    context.report(node.edit_event(id, change)?, |posted| {
+        let verb = match posted.published.changed {
+            true => "changed",
+            false => "unchanged",
+        };
+        interact::show(&node, own, id, verb, context)
+    })
 }
 
 fn guests(node: &Node, event: &str, context: &Context) -> Result<(), Failure> {

@@ -1,18 +1,19 @@
-//! `ourspace held`: reviews what a restored data directory was about to send.
+//! `ourspace held`: reviews what waits to be sent.
 
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::api::{HeldItem, NOT_CAUGHT_UP};
+use ourspace_node::api::{HeldError, HeldItem, Intent};
 
 use super::{Outcome, message::format::lines};
-use crate::cli::{context::Context, format::harmless};
+use crate::cli::{context::Context, format::harmless, gate::Anyway};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A backup or a copy of your data directory may have messages, cross-posts, scheduled articles and
 payments that you have canceled since. They wait here until you send or discard them.
-So does a friends-only post while this device cannot reach your mirror or your other devices.
+Encrypted posts and bans wait here too while this device cannot check who has joined or been removed.
+Those go by themselves.
 
 Examples:
   ourspace held
@@ -46,22 +47,32 @@ struct Selection {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    if matches!(arguments.action, Some(Action::Send(_))) {
-        let items = context.read_only_node()?.held().list()?.items;
-        // The user sends it in any case.
-        if items.iter().any(|one| one.kind == "post") && !matches!(context.catch_up(), Ok(None)) {
-            context.output.say(format_args!("warning: {NOT_CAUGHT_UP}"));
+    if let Some(Action::Send(which)) = &arguments.action {
+        let mut items = context.read_only_node()?.held().list()?.items;
+        items.retain(|one| which.id.as_ref().is_none_or(|id| *id == one.id));
+        // Asking first sends them safely, if a source answers after all.
+        for one in items.iter().filter(|one| one.waiting.is_some()) {
+            let intent = one.id.parse().map(Intent::Send);
+            let node = intent.map(|intent| context.gated_node(intent, Anyway::default()));
+            if let Ok(node) = node {
+                match node?.held().send(Some(&one.id)) {
+                    Err(HeldError::NotFound) => {}
+                    result => result?,
+                }
+            }
+        }
+        if items.is_empty() || items.iter().any(|one| one.waiting.is_none()) {
+            context.node()?.held().send(which.id.as_deref())?;
         }
     }
     let node = context.node()?;
     match &arguments.action {
-        Some(Action::Send(which)) => node.held().send(which.id.as_deref())?,
         Some(Action::Discard(which)) => node.held().discard(which.id.as_deref())?,
         Some(Action::Resume) => node.held().resume()?,
-        None => {}
+        Some(Action::Send(_)) | None => {}
     }
     let view = node.held().list()?;
-    let mut text = lines(&view.items, describe, "nothing is waiting for review");
+    let mut text = lines(&view.items, describe, "nothing is waiting to be sent");
     if view.paused {
         text += "\nsending is paused until your node has caught up; `ourspace held resume` stops waiting";
     }
@@ -77,5 +88,8 @@ fn describe(one: &HeldItem) -> String {
         one.kind,
         harmless(&one.to)
     );
-    format!("{}\n  {}", head.trim_end(), harmless(&one.text))
+    let why = one.problem.as_deref().or(one.waiting);
+    let why = why.map(|why| format!("\n  not sent yet: {}", harmless(why)));
+    let text = format!("{}\n  {}", head.trim_end(), harmless(&one.text));
+    text.trim_end().to_owned() + &why.unwrap_or_default()
 }

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use ourspace_node::{
-    api::{Node, Reactor},
+    api::{Intent, Node, Reactor},
     reading::item_ref,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId};
@@ -14,7 +14,7 @@ use super::{
     post::{self, respond},
 };
 use crate::{
-    cli::{context::Context, format, parse, person::Person},
+    cli::{context::Context, format, gate::Anyway, parse, person::Person},
     failure::Failure,
 };
 
@@ -36,6 +36,8 @@ pub(crate) enum Command {
         /// Number of the option, from 1
         #[arg(value_name = "N")]
         choice: usize,
+        #[command(flatten)]
+        anyway: Anyway,
     },
     /// Pin one of your posts to your profile
     #[command(after_help = "Examples:\n  ourspace pin k3qx")]
@@ -84,11 +86,15 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
         Command::Reply(arguments) => return post::run((*arguments).into(), context),
         Command::Like(arguments) => return post::run(arguments.into(), context),
         Command::Repost(arguments) => return post::run(arguments.into(), context),
-        Command::Vote { post, choice } => {
-            let node = context.signing_node()?;
-            let (account, id) = item_ref::item(node.home(), &post)?;
-            node.vote((account, id), choice)?;
-            show(&node, account, id, "voted", context)?;
+        Command::Vote {
+            post,
+            choice,
+            anyway,
+        } => {
+            let (account, id) = item_ref::item(context.read_only_node()?.home(), &post)?;
+            let node = context.gated_node(Intent::Item((account, id)), anyway)?;
+            let sent = node.vote((account, id), choice)?;
+            context.report(sent, |()| show(&node, account, id, "voted", context))?;
         }
         Command::Pin { post } => pin(&post, true, context)?,
         Command::Unpin { post } => pin(&post, false, context)?,

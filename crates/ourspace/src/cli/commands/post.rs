@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 use ourspace_node::{
-    api::{Node, PostOptions},
+    api::{Intent, Node, PostOptions},
     communities,
     foreign::Network,
     people::friends::AudienceView,
@@ -27,6 +27,7 @@ use super::{Outcome, posted::Posted};
 use crate::{
     cli::{
         context::Context,
+        gate::Anyway,
         media_args::{MediaArgs, Ready},
         parse,
         person::Person,
@@ -95,6 +96,8 @@ pub(crate) struct Arguments {
     /// Publish it later, e.g. "2027-05-01 09:00"; `ourspace drafts` lists and cancels it
     #[arg(long, alias = "schedule", value_name = "TIME", value_parser = parse::public_date, conflicts_with_all = ["date", "preview", "original"])]
     at: Option<parse::PublicDate>,
+    #[command(flatten)]
+    anyway: Anyway,
 }
 
 #[derive(Debug, Default, Args)]
@@ -271,18 +274,14 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     let labels = arguments.labels.resolve(context)?;
     let reader = context.read_only_node()?;
     let (related, text) = relate(&reader, relation, text)?;
-    let encrypts = reader.encrypts_for_audience(arguments.audience.as_deref(), &related);
     drop(reader);
-    let not_caught_up = match encrypts {
-        Ok(Some(true)) if arguments.at.is_none() => context.catch_up()?,
-        // A reply goes only to the friend whose thread it is, but that friend may have been removed.
-        Ok(Some(false)) if arguments.at.is_none() => {
-            drop(context.catch_up());
-            None
+    let node = match arguments.at {
+        Some(_) => context.signing_node()?,
+        None => {
+            let intent = Intent::Post(arguments.audience.clone(), related.clone());
+            context.gated_node(intent, arguments.anyway)?
         }
-        _ => None,
     };
-    let node = context.signing_node()?;
     let now = node.now();
     let there = match (&relation.like, &relation.repost) {
         (Some(_), _) => "already liked:",
@@ -335,26 +334,33 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         return Ok(ExitCode::SUCCESS);
     }
     let is_private = composer.is_private();
-    let mut posted = Posted::new(composer.publish(draft)?);
-    posted.warnings = warnings.into_iter().flatten().collect();
-    posted.warnings.extend(not_caught_up.map(str::to_owned));
-    let within = node.snapshot()?.community_of((posted.account, posted.id))?;
-    let text = match posted.changed {
-        true if within.is_some_and(|one| one.held) => {
-            format!("posted {}; it waits for a moderator's approval", posted.id)
-        }
-        true if is_private => format!(
-            "published {} ({})",
-            posted.id,
-            encryption(&node, arguments.audience.as_deref())?
-        ),
-        true => format!("published {}", posted.id),
-        false => format!("{there} {}", posted.id),
-    };
-    report(&node, posted, text, context)
+    context.report(composer.publish(draft)?, |posted| {
+        let mut posted = Posted::new(posted);
+        posted.warnings = warnings.into_iter().flatten().collect();
+        let within = node.snapshot()?.community_of((posted.account, posted.id))?;
+        let text = match posted.changed {
+            true if within.is_some_and(|one| one.held) => {
+                format!("posted {}; it waits for a moderator's approval", posted.id)
+            }
+            true if is_private => format!(
+                "published {} ({})",
+                posted.id,
+                encryption(&node, arguments.audience.as_deref())?
+            ),
+            true => format!("published {}", posted.id),
+            false => format!("{there} {}", posted.id),
+        };
+        report(&node, posted, text, context)
+    })?;
+    Ok(ExitCode::SUCCESS)
 }
 
-fn report(node: &Node, mut posted: Posted, mut text: String, context: &Context) -> Outcome {
+fn report(
+    node: &Node,
+    mut posted: Posted,
+    mut text: String,
+    context: &Context,
+) -> Result<(), Failure> {
     posted.copies = node.snapshot()?.copies(posted.account, posted.id)?;
     if posted.changed && !posted.copies.is_empty() {
         let own = (posted.account == node.account()).then_some(text);
@@ -367,8 +373,7 @@ fn report(node: &Node, mut posted: Posted, mut text: String, context: &Context) 
     for warning in &posted.warnings {
         context.output.say(format_args!("warning: {warning}"));
     }
-    context.output.done(&posted, &text)?;
-    Ok(ExitCode::SUCCESS)
+    context.output.done(&posted, &text)
 }
 
 /// The remark on an encrypted post.

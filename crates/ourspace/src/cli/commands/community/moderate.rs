@@ -1,15 +1,13 @@
 //! The subcommands of `ourspace community` for moderators.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::{
-    api::Node,
+    api::{Intent, Sent},
     communities::{ChatEntry, Decision},
+    publishing::attach,
     reading::item_ref,
 };
 use ourspace_platform::task::block_on;
@@ -17,7 +15,7 @@ use ourspace_protocol::account::Account;
 
 use super::{Fields, Id, changed, find};
 use crate::{
-    cli::{commands::timeline, context::Context, parse, person::Person},
+    cli::{commands::timeline, context::Context, gate::Anyway, parse, person::Person},
     failure::Failure,
 };
 
@@ -47,6 +45,8 @@ pub(super) enum Command {
         /// Stop listing the group chat with this name
         #[arg(long, value_name = "NAME")]
         remove_chat: Option<String>,
+        #[command(flatten)]
+        anyway: Anyway,
     },
     /// List the posts that wait for approval
     Held(Id),
@@ -65,13 +65,20 @@ pub(super) enum Command {
         /// Also delete all that it has posted
         #[arg(long)]
         erase: bool,
+        #[command(flatten)]
+        anyway: Anyway,
     },
     /// End a ban
     Unban(Member),
     /// Make an account a moderator
     Appoint(Member),
     /// Dismiss a moderator who is junior to you, or resign
-    Dismiss(Member),
+    Dismiss {
+        #[command(flatten)]
+        member: Member,
+        #[command(flatten)]
+        anyway: Anyway,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -91,26 +98,40 @@ pub(super) struct Post {
     post: String,
 }
 
-pub(super) fn run(command: Command, node: &Node, context: &Context) -> Result<(), Failure> {
-    let communities = node.communities();
-    let find = |id: &Id| find(node, &id.community);
-    let on_member = |member: &Member, decision: &dyn Fn(Account) -> Decision, verb: &str| {
-        let account = context.account_of(&member.who)?;
-        context.signing_time()?;
-        let view = communities.decide(find(&member.id)?, decision(account))?;
-        context.output.done(&view, &format!("{verb} {account}"))
+pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
+    let find = |id: &Id| find(&context.read_only_node()?, &id.community);
+    let decide = |id: &Id, decision, anyway, text: String| {
+        let id = find(id)?;
+        let node = context.gated_node(Intent::Decide(id, decision), anyway)?;
+        let sent = node.communities().decide(id, decision)?;
+        context.report(sent, |view| context.output.done(&view, &text))
     };
+    let on_member =
+        |member: &Member, decision: &dyn Fn(Account) -> Decision, anyway, verb: &str| {
+            let account = context.account_of(&member.who)?;
+            decide(
+                &member.id,
+                decision(account),
+                anyway,
+                format!("{verb} {account}"),
+            )
+        };
+    let none = Anyway::default();
     let on_post = |post: &Post, decision: fn(_) -> Decision, verb: &str| {
-        let named = item_ref::item(node.home(), &post.post)?;
-        context.signing_time()?;
-        let view = communities.decide(find(&post.id)?, decision(named))?;
-        context.output.done(&view, &format!("{verb} {}", named.1))
+        let named = item_ref::item(context.read_only_node()?.home(), &post.post)?;
+        decide(
+            &post.id,
+            decision(named),
+            none,
+            format!("{verb} {}", named.1),
+        )
     };
     match command {
         Command::Held(id) => {
             let id = find(&id)?;
+            let node = context.read_only_node()?;
             let hits = node.snapshot()?.held_in_community(id)?;
-            timeline::print(context, node, &hits)?;
+            timeline::print(context, &node, &hits)
         }
         Command::Edit {
             id,
@@ -121,16 +142,17 @@ pub(super) fn run(command: Command, node: &Node, context: &Context) -> Result<()
             add_chat,
             join_button,
             remove_chat,
+            anyway,
         } => {
             let id = find(&id)?;
+            let image = picture.map(|path| Ok::<_, Failure>(attach::whole(attach::open(&path)?)?));
+            let image = image.transpose()?;
             context.signing_time()?;
+            let node = context.read_only_node()?;
             let mut change = fields.into_change(name);
             if !add_chat.is_empty() || remove_chat.is_some() {
                 let old = node.snapshot()?.community(id)?.chats;
                 change.chats = Some(chats(old, &add_chat, remove_chat.as_deref()));
-            }
-            if picture.is_some() || no_picture {
-                communities.set_picture(id, picture.as_deref().map(read_picture).transpose()?)?;
             }
             if let Some(is_on) = join_button {
                 let link = invite_link::of(node.account(), &control::network(&context.home)?);
@@ -139,29 +161,37 @@ pub(super) fn run(command: Command, node: &Node, context: &Context) -> Result<()
                         .set_join_button(id, &link.to_string(), is_on),
                 )?;
             }
-            changed(&communities.change(id, change)?, context)?;
+            drop(node);
+            let node = context.gated_node(Intent::Change(id, change.clone()), anyway)?;
+            let communities = node.communities();
+            let picture =
+                (image.is_some() || no_picture).then(|| communities.set_picture(id, image));
+            let sent = match (picture.transpose()?, communities.change(id, change)?) {
+                (Some(waiting @ Sent::Waiting(_)), Sent::Done(_)) => waiting,
+                (_, sent) => sent,
+            };
+            context.report(sent, |view| changed(&view, context))
         }
-        Command::Approve(member) => on_member(&member, &Decision::Approve, "approved")?,
-        Command::Ban { member, erase } => {
-            on_member(
-                &member,
-                &|account| Decision::Ban { account, erase },
-                "banned",
-            )?;
+        Command::Approve(member) => on_member(&member, &Decision::Approve, none, "approved"),
+        Command::Ban {
+            member,
+            erase,
+            anyway,
+        } => on_member(
+            &member,
+            &|account| Decision::Ban { account, erase },
+            anyway,
+            "banned",
+        ),
+        Command::Unban(member) => on_member(&member, &Decision::Unban, none, "unbanned"),
+        Command::Appoint(member) => on_member(&member, &Decision::Appoint, none, "appointed"),
+        Command::Dismiss { member, anyway } => {
+            on_member(&member, &Decision::Dismiss, anyway, "dismissed")
         }
-        Command::Unban(member) => on_member(&member, &Decision::Unban, "unbanned")?,
-        Command::Appoint(member) => on_member(&member, &Decision::Appoint, "appointed")?,
-        Command::Dismiss(member) => on_member(&member, &Decision::Dismiss, "dismissed")?,
-        Command::Remove(post) => on_post(&post, Decision::Remove, "removed")?,
-        Command::Pin(post) => on_post(&post, Decision::Pin, "pinned")?,
-        Command::Unpin(post) => on_post(&post, Decision::Unpin, "unpinned")?,
+        Command::Remove(post) => on_post(&post, Decision::Remove, "removed"),
+        Command::Pin(post) => on_post(&post, Decision::Pin, "pinned"),
+        Command::Unpin(post) => on_post(&post, Decision::Unpin, "unpinned"),
     }
-    Ok(())
-}
-
-fn read_picture(path: &Path) -> Result<Vec<u8>, Failure> {
-    fs::read(path)
-        .map_err(|error| Failure::refused(format!("could not read {}: {error}", path.display())))
 }
 
 /// A list of chats after a change. `added` has a name and a link for each.

@@ -6,6 +6,7 @@ use clap::Args;
 use ourspace_node::{
     Home,
     account::devices::{self, Keep, Revocation},
+    api::Intent,
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_wallet::join;
@@ -16,6 +17,7 @@ use super::{super::Outcome, address};
 use crate::{
     cli::{
         context::Context,
+        gate::Anyway,
         wallet::{Request, WalletArgs, elsewhere},
     },
     failure::Failure,
@@ -76,6 +78,10 @@ posts that existed only on the revoked device are lost.";
 /// Revokes a device.
 pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let device = address(&arguments.device)?;
+    // A wallet's signatures are for the feed as it was when they were requested.
+    if !arguments.as_here && !arguments.wallet.has_signatures() {
+        drop(context.gated_node(Intent::Revoke(device), Anyway::default())?);
+    }
     let home = context.open()?;
     let now = context.signing_time()?;
     let keep = match arguments.as_here {

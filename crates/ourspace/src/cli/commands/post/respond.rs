@@ -3,7 +3,7 @@
 use clap::Args;
 
 use super::{Arguments, LabelArgs, RelationArgs};
-use crate::cli::media_args::MediaArgs;
+use crate::cli::{gate::Anyway, media_args::MediaArgs};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -20,6 +20,8 @@ pub(crate) struct Reply {
     media: MediaArgs,
     #[command(flatten)]
     labels: LabelArgs,
+    #[command(flatten)]
+    anyway: Anyway,
 }
 
 #[derive(Debug, Args)]
@@ -34,6 +36,8 @@ pub(crate) struct Like {
     post: String,
     /// React with this emoji
     emoji: Option<String>,
+    #[command(flatten)]
+    anyway: Anyway,
 }
 
 #[derive(Debug, Args)]
@@ -54,6 +58,7 @@ impl From<Reply> for Arguments {
             text,
             media,
             labels,
+            anyway,
         }: Reply,
     ) -> Self {
         let relation = RelationArgs {
@@ -65,19 +70,27 @@ impl From<Reply> for Arguments {
             media,
             relation,
             labels,
+            anyway,
             ..Self::default()
         }
     }
 }
 
 impl From<Like> for Arguments {
-    fn from(Like { post, emoji }: Like) -> Self {
+    fn from(
+        Like {
+            post,
+            emoji,
+            anyway,
+        }: Like,
+    ) -> Self {
         let relation = RelationArgs {
             like: Some(post),
             ..RelationArgs::default()
         };
         Self {
             text: emoji.into_iter().collect(),
+            anyway,
             relation,
             ..Self::default()
         }

@@ -1,0 +1,261 @@
+//! The queue of what waits until this device has heard from a source (decision 0073). `api::gate` fills and empties it.
+
+use ourspace_e2ee::{
+    group::GroupId,
+    post::{FileKeys, PostId},
+};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{ItemId, Target},
+    host::Blob,
+    time::Millis,
+};
+use ourspace_store::{Private, Stage, StoreError, Writer};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    communities::{
+        CommunityChange, CommunityError, Decision, editor::Editor, membership::Membership,
+    },
+    home::{
+        Home,
+        held::{self, Scope, queue_key},
+    },
+    identity::Identity,
+    people::friends::posts::Readers,
+    publishing::{
+        compose::{self, Draft, Edit, Relation},
+        events::EventChange,
+        polls,
+        publish::PublishError,
+    },
+};
+
+/// The most actions that wait.
+const MAX_QUEUED: usize = 1_000;
+
+pub(crate) type Queued = held::Queued<Action>;
+
+/// Something that is encrypted, or that lists what to keep. Its JSON is stored.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Action {
+    Post(Box<Post>),
+    Edit(ItemId, Box<Edit>),
+    EditEvent(ItemId, Box<EventChange>),
+    /// Passes friends' replies on to the audiences of the user's threads.
+    Relay,
+    Change(CommunityChange),
+    /// A community's picture as WebP; empty for none.
+    Picture(Blob),
+    Decide(Decision),
+    Leave,
+    /// Ends the links and the user's devices that are due in a community.
+    Revoke,
+}
+
+/// A post, reply, like or vote, ready to be encrypted.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Post {
+    /// Its text is Markdown.
+    pub(crate) draft: Draft,
+    /// `None` in a community.
+    pub(crate) readers: Option<Readers>,
+    /// The keys of its files, which are stored as ciphertext while it waits.
+    pub(crate) keys: FileKeys,
+}
+
+impl Post {
+    /// The post that it replies to or likes.
+    pub(crate) fn parent(&self) -> Option<PostId> {
+        match &self.draft.relation {
+            &Relation::Reply(Target::Item(account, id))
+            | &Relation::Like(Target::Item(account, id), _) => Some((account, id)),
+            _ => None,
+        }
+    }
+}
+
+impl Action {
+    /// The account that it bans or dismisses.
+    pub(crate) fn target(&self) -> Option<Account> {
+        match *self {
+            Self::Decide(Decision::Ban { account, .. } | Decision::Dismiss(account)) => {
+                Some(account)
+            }
+            _ => None,
+        }
+    }
+
+    pub(crate) fn shuts_out(&self) -> bool {
+        self.target().is_some() || *self == Self::Revoke
+    }
+
+    /// Whether the node has queued it by itself, and would do so again.
+    pub(crate) fn is_automatic(&self) -> bool {
+        matches!(self, Self::Relay | Self::Revoke)
+    }
+
+    /// The item that it edits.
+    pub(crate) fn edited(&self) -> Option<ItemId> {
+        match *self {
+            Self::Edit(id, _) | Self::EditEvent(id, _) => Some(id),
+            _ => None,
+        }
+    }
+
+    /// Whether it takes back an action that waits.
+    fn cancels(&self, old: &Self) -> bool {
+        let is_vote = |post: &Post| post.draft.more.contains_key(polls::VOTE);
+        match (self, old) {
+            (Self::Decide(Decision::Unban(new)), Self::Decide(Decision::Ban { account, .. }))
+            | (Self::Decide(Decision::Appoint(new)), Self::Decide(Decision::Dismiss(account))) => {
+                new == account
+            }
+            (Self::Post(new), Self::Post(old)) => {
+                is_vote(new) && is_vote(old) && new.parent() == old.parent()
+            }
+            _ => false,
+        }
+    }
+}
+
+/// The whole queue in the order of sending. Shutting out comes first, so that its target reads nothing that has waited.
+pub(crate) fn all(private: Private<'_>) -> Result<Vec<Queued>, StoreError> {
+    let mut all = private.documents::<Queued>()?;
+    // What the node has queued by itself needs no review after a restore.
+    for one in &mut all {
+        one.is_held &= !one.action.is_automatic();
+    }
+    all.sort_by_key(|one| (!one.action.shuts_out(), one.date));
+    Ok(all)
+}
+
+/// Those of a scope that go by themselves.
+pub(crate) fn due(private: Private<'_>, scope: Scope) -> Result<Vec<Queued>, StoreError> {
+    let mut all = all(private)?;
+    all.retain(|one| one.scope == scope && !one.is_held);
+    Ok(all)
+}
+
+pub(crate) fn get(private: Private<'_>, id: ItemId) -> Result<Option<Queued>, StoreError> {
+    private.document(&queue_key(id))
+}
+
+/// An action and the posts that continue its thread.
+pub(crate) fn with_replies(private: Private<'_>, id: ItemId) -> Result<Vec<Queued>, StoreError> {
+    let mut thread: Vec<Queued> = Vec::new();
+    for one in all(private)? {
+        let parent = match &one.action {
+            Action::Post(post) => post.parent().map(|(_, parent)| parent),
+            _ => None,
+        };
+        if one.id == id || thread.iter().any(|known| Some(known.id) == parent) {
+            thread.push(one);
+        }
+    }
+    Ok(thread)
+}
+
+/// Queues an action with its files, unless the same one waits already.
+pub(crate) fn push(
+    writer: &Writer<'_>,
+    own: Account,
+    scope: Scope,
+    mut action: Action,
+    stage: Option<Stage<'_>>,
+    now: Millis,
+) -> Result<Queued, PublishError> {
+    let key = match &mut action {
+        Action::Post(post) => post.draft.key.take(),
+        _ => None,
+    };
+    let all = all(writer.private())?;
+    let last = all.iter().map(|one| one.date).max();
+    let is_same = |one: &&Queued| {
+        one.scope == scope
+            && one.action == action
+            && (action.is_automatic() || Some(one.date) == last)
+    };
+    let queued = match all.iter().find(is_same) {
+        Some(same) => Queued {
+            is_held: false,
+            ..same.clone()
+        },
+        None if all.len() >= MAX_QUEUED && !action.shuts_out() => {
+            return Err(PublishError::refused(
+                "1,000 things are waiting to be sent; send or discard some first",
+            ));
+        }
+        None => Queued {
+            id: compose::fresh_id(&writer.feed(own)?)?,
+            date: now.max(last.map_or(0, |last| last + 1)),
+            is_held: false,
+            problem: None,
+            scope,
+            action,
+        },
+    };
+    stage.map_or(Ok(()), |stage| writer.keep(stage))?;
+    compose::remember(writer, key, queued.id)?;
+    writer.private().put_document(&queued)?;
+    Ok(queued)
+}
+
+/// The waiting actions that a new one takes back.
+pub(crate) fn canceled_by(
+    private: Private<'_>,
+    scope: Scope,
+    action: &Action,
+) -> Result<Vec<Queued>, StoreError> {
+    let mut all = due(private, scope)?;
+    all.retain(|old| action.cancels(&old.action));
+    Ok(all)
+}
+
+/// Deletes an action, and those of its files that nothing has published.
+pub(crate) fn remove(writer: &Writer<'_>, one: &Queued) -> Result<(), StoreError> {
+    if let Action::Post(post) = &one.action {
+        (post.keys.values()).try_for_each(|file| writer.release(file.cid))?;
+    }
+    writer
+        .private()
+        .remove_document::<Queued>(&queue_key(one.id))
+}
+
+/// Queues a community's revocations while any are due. `time` is one that a peer has confirmed.
+pub(crate) fn track_revocations(
+    editor: &Editor<'_, '_>,
+    time: Option<Millis>,
+) -> Result<(), CommunityError> {
+    let writer = editor.ledger.writer;
+    let scope = Scope::Community(editor.id);
+    if editor.has_revocations_due(time)? {
+        push(
+            writer,
+            editor.own,
+            scope,
+            Action::Revoke,
+            None,
+            editor.ledger.now,
+        )?;
+        return Ok(());
+    }
+    let mut stale = all(writer.private())?;
+    stale.retain(|one| one.scope == scope && one.action == Action::Revoke);
+    Ok(stale.iter().try_for_each(|one| remove(writer, one))?)
+}
+
+/// Does that for every community, right after a device's revocation, so that nothing new is encrypted for it.
+pub(crate) fn track_all_revocations(home: &Home, now: Millis) -> Result<(), CommunityError> {
+    let identity = Identity::load(home)?;
+    home.write(|writer| {
+        let ids: Vec<GroupId> = (Membership::all(writer.private())?.iter())
+            .map(|one| one.id)
+            .collect();
+        for id in ids {
+            track_revocations(&Editor::open(writer, &identity, id, now)?, None)?;
+        }
+        Ok(())
+    })
+}

@@ -1,0 +1,5 @@
+-- What the user has asked for, until this device has heard from a source. Each state is JSON.
+CREATE TABLE waiting_action (
+  id    BLOB PRIMARY KEY,
+  state TEXT NOT NULL
+) STRICT, WITHOUT ROWID;
