@@ -71,14 +71,20 @@ export function attach(composer, parent, signal) {
   const draft = "draft:" + (about ? about.name + about.value : "");
 
   const warning = $("[name=warning]", composer);
-  // The last audience stays selected, and on a phone the first is Friends. A group that is gone never falls back to Public.
+  // A group that is gone never falls back to Public.
   const audience = $("[name=audience]", composer);
   function address(to) {
     if (!audience || !to) return;
     audience.value = to;
     if (!audience.value) audience.value = "friends";
   }
-  if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience") ?? (root && "friends"));
+  // Up to 0.5.0, the browser stored the audience. A private one becomes the account's default.
+  if (audience && (localStorage.getItem("audience") ?? "public") !== "public") {
+    if (!text.defaultValue) $("[value=friends]", audience).defaultSelected = true;
+    const body = new FormData();
+    body.set("audience", "friends");
+    fetch("/settings", { method: "POST", body }).then(({ ok }) => ok && localStorage.removeItem("audience"), () => {});
+  }
   const isPrivate = () => (audience ? audience.value !== "public" : !!$("[data-private]", composer));
   // Until the first public post, the composer says what Public means.
   function explain() {
@@ -117,7 +123,8 @@ export function attach(composer, parent, signal) {
       field.value = options[field.name] ?? initial;
       if (field.value !== initial) field.closest("details").open = true;
     }
-    address(to);
+    // An empty draft must not outlast a change of the default to Friends.
+    if (said || to !== "public") address(to);
     text.value = said;
     warning.value = why;
     if (why) warning.closest("details").open = true;
@@ -293,17 +300,17 @@ export function attach(composer, parent, signal) {
   }
   begin();
 
-  // What the first linked page is: the own node asks it, once, when one has gone on writing.
+  // The card of the first link. Fetching it tells the page's host, so that waits for Preview or for a public post.
   const card = $("[data-card]", composer);
   let linked, pause;
-  async function preview() {
-    // Fetching a page would tell its host what a friends-only post links to.
+  async function preview(isWanted = toggle.ariaPressed === "true") {
     const typed = text.value;
     const found = !isPrivate() && /\S[./]\S/.test(typed) && (await fetch("/write/link", { method: "POST", headers: { "X-Part": "1" }, body: typed }));
     const url = (found?.ok && (await found.text())) || undefined;
     if (typed !== text.value || (url && isPrivate())) return;
     if (url === linked) return;
-    linked = url;
+    linked = isWanted ? url : undefined;
+    if (!isWanted) return card.replaceChildren();
     const answer = url && url !== unwanted && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
     const came = answer?.ok ? await answer.text() : "";
     if (url !== linked) return;
@@ -318,12 +325,8 @@ export function attach(composer, parent, signal) {
     clearTimeout(pause);
     pause = setTimeout(preview, 700);
   });
-  audience?.addEventListener("change", () => {
-    localStorage.setItem("audience", audience.value);
-    preview();
-  });
-  // That of a draft, when one turns to it: not with every page that shows it.
-  text.addEventListener("focus", preview, { once: true });
+  audience?.addEventListener("change", () => preview());
+  toggle.addEventListener("click", () => preview());
   if (location.pathname === root + "/write") text.focus();
 
   const emoji = $("[data-emoji]", composer);
@@ -392,16 +395,16 @@ export function attach(composer, parent, signal) {
     if (lost || failed > before) return (button.disabled = false);
     try {
       const headers = { "X-Part": "1" };
-      const body = fields();
       // What is typed now would be in no draft.
       composer.inert = true;
       // A friends-only post can wait some seconds for the user's other devices.
       const slow = setTimeout(() => say(composer.dataset.posting), 1000);
+      await preview(true).catch(() => {});
+      const body = fields();
       const answer = await fetch(composer.action, { method: "POST", headers, body }).finally(() => clearTimeout(slow));
       if (!answer.ok) throw new Error(await answer.text());
       say("");
       if (audience && !isPrivate()) localStorage.setItem("posted-publicly", "1");
-      explain();
       const moved = move(PUBLISHED).then(() => move(draft, PUBLISHED));
       const page = parent ? root + "/write?reply=" + about.value : location.pathname + location.search;
       sessionStorage.setItem("published", JSON.stringify({ draft, page, saved: localStorage.getItem(draft) ?? "{}" }));
@@ -419,7 +422,7 @@ export function attach(composer, parent, signal) {
       names.replaceChildren();
       toggle.ariaPressed = false;
       render();
-      address(body.get("audience"));
+      explain();
       files.replaceChildren();
       card.replaceChildren();
       linked = unwanted = undefined;

@@ -869,6 +869,7 @@ group-delete-post = لن يُنشر هذا المنشور المجدول: { $x }
 group-name-invalid = اختر اسمًا لا يزيد على 40 حرفًا. الأسماء «Public» و«Friends» و«Group» محجوزة.
 audience = الجمهور
 audience-public = العامة
+audience-default = الافتراضي للمنشورات والفعاليات الجديدة
 audience-some = بعض الأصدقاء
 audience-encrypted = مشفّر من طرف إلى طرف
 audience-reply = كل من يمكنه قراءة هذا المنشور يمكنه قراءة ردّك.

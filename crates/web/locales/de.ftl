@@ -829,6 +829,7 @@ group-delete-post = Dieser geplante Beitrag wird nicht veröffentlicht: { $x }
 group-name-invalid = Wähle einen Namen mit höchstens 40 Zeichen. „Public“, „Friends“ und „Group“ sind reserviert.
 audience = Zielgruppe
 audience-public = Öffentlich
+audience-default = Standard für neue Beiträge und Veranstaltungen
 audience-some = Bestimmte Freunde
 audience-encrypted = Ende-zu-Ende-verschlüsselt
 audience-reply = Alle, die diesen Beitrag lesen können, können auch deine Antwort lesen.

@@ -829,6 +829,7 @@ group-delete-post = This scheduled post will not be published: { $x }
 group-name-invalid = Choose a name of up to 40 characters. “Public”, “Friends” and “Group” are reserved.
 audience = Audience
 audience-public = Public
+audience-default = Default for new posts and events
 audience-some = Some friends
 audience-encrypted = End-to-end encrypted
 audience-reply = Everyone who can read this post can read your reply.

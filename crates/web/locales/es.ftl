@@ -829,6 +829,7 @@ group-delete-post = Esta publicación programada no se publicará: { $x }
 group-name-invalid = Elige un nombre de hasta 40 caracteres. «Public», «Friends» y «Group» están reservados.
 audience = Audiencia
 audience-public = Público
+audience-default = Predeterminada para publicaciones y eventos nuevos
 audience-some = Algunos amigos
 audience-encrypted = Cifrado de extremo a extremo
 audience-reply = Cualquiera que pueda leer esta publicación podrá leer tu respuesta.

@@ -49,11 +49,6 @@ static FILES: &[(&str, &str, &[u8])] = &[
     ),
     ("install.js", JS, include_bytes!("../assets/install.js")),
     (
-        "invitation.js",
-        JS,
-        include_bytes!("../assets/invitation.js"),
-    ),
-    (
         "phrase-file.js",
         JS,
         include_bytes!("../assets/phrase-file.js"),

@@ -90,7 +90,7 @@ test("a file in a message can have 16 MiB, and survives a restore", async (t) =>
 
 test("a community's files beyond 150 MB are evicted, so new posts keep arriving", async (t) => {
   const { ada } = await club(t);
-  const { id } = await ada.run("community", "create", "Choir");
+  const { id } = await ada.run("community", "create", "Choir", "--public");
   const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).url, "Bea");
   async function play(number) {
     await bea.go(`/communities/${id}`);
@@ -112,7 +112,7 @@ test("a community's files beyond 150 MB are evicted, so new posts keep arriving"
 
 test("a phone that cannot hand over its files takes no more than 200 MB of a community", async (t) => {
   const { ada, mirror } = await club(t);
-  const { id } = await ada.run("community", "create", "Choir");
+  const { id } = await ada.run("community", "create", "Choir", "--public");
   const bea = await new Phone(t).join((await ada.run("invite", "create", "--community", id)).url, "Bea");
   await bea.sent();
   await mirror.stop();

@@ -101,13 +101,11 @@ impl Bench {
         let founder = self.newcomer("founder")?;
         let pairing = self.run("mirror", &["host", "pair"])?;
         self.run("founder", &["host", "add", text(&pairing["code"])?])?;
-        let mut create = vec!["community", "create", "Choir"];
-        create.extend(
-            std::env::args()
-                .any(|one| one == "--private")
-                .then_some("--private"),
-        );
-        self.run("founder", &create)?;
+        let kind = match std::env::args().any(|one| one == "--private") {
+            true => "--private",
+            false => "--public",
+        };
+        self.run("founder", &["community", "create", "Choir", kind])?;
         let link = self.run("founder", &["invite", "create", "--community", "Choir"])?;
         self.run("founder", &["host", "wait"])?;
         founder.node.stop()?;

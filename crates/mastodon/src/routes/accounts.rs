@@ -2,6 +2,7 @@
 
 use ourspace_node::{
     foreign::plain_text::editable,
+    people::friends::DefaultAudience,
     publishing::{attach::Attacher, compose::ProfileEdit},
 };
 use ourspace_protocol::{account::Account, feed::model::Link};
@@ -91,7 +92,7 @@ fn credentials(call: &Call) -> Result {
         Ok(CredentialAccount {
             account: view.profile(call.node.account())?,
             source: AccountSource {
-                privacy: "public",
+                privacy: default_visibility(call)?,
                 sensitive: false,
                 language: profile.language.value,
                 follow_requests_count: 0,
@@ -102,16 +103,24 @@ fn credentials(call: &Call) -> Result {
     })
 }
 
+pub(super) fn default_visibility(call: &Call) -> Result<&'static str> {
+    Ok(match call.snapshot()?.default_audience()? {
+        DefaultAudience::Public => "public",
+        DefaultAudience::Friends => "private",
+    })
+}
+
 fn update(call: &Call) -> Result {
+    let visibility = default_visibility(call)?;
     // Ignoring these would leave the user believing that their next posts are private.
     if call.params.flag("locked")
         || call
             .params
             .get("source.privacy")
-            .is_some_and(|privacy| privacy != "public")
+            .is_some_and(|privacy| privacy != visibility)
     {
         return Err(Error::refused(
-            "OurSpace has no locked accounts or default visibility; choose it for each post",
+            "OurSpace has no locked accounts, and the default visibility is changed in its own settings",
         ));
     }
     if call.params.flag("hide_collections")

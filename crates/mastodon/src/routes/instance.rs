@@ -178,7 +178,7 @@ fn nodeinfo(_: &Call) -> Result {
 fn preferences(call: &Call) -> Result {
     let profile = call.snapshot()?.profile(call.node.account())?;
     ok(Preferences {
-        visibility: "public",
+        visibility: super::accounts::default_visibility(call)?,
         sensitive: false,
         language: profile.language.value,
         expand_media: "default",

@@ -71,7 +71,11 @@ fn composer<'c>(call: &'c Call, visibility: Option<Visibility>) -> Result<Compos
     } else {
         Relation::Post
     };
+    let is_default = audience.is_none() && !matches!(relation, Relation::Reply(_));
     let mut composer = call.node.composer(audience, relation, call.node.now())?;
+    if is_default && composer.is_private() {
+        call.needs_friends()?;
+    }
     let options = Vec::from_iter(
         call.params
             .all("poll.options")

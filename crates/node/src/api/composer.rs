@@ -11,7 +11,7 @@ use ourspace_protocol::{
     feed::model::{Target, canonical},
     time::Millis,
 };
-use ourspace_store::Private;
+use ourspace_store::{Private, StoreError};
 
 pub use self::options::PostOptions;
 use super::{Node, Sent};
@@ -29,7 +29,7 @@ use crate::{
     people::{
         events::EventError,
         friends::{
-            FriendError,
+            FriendError, default_audience,
             posts::{self, Readers},
         },
         moderation::filter,
@@ -81,6 +81,18 @@ fn foreign_target(relation: &Relation) -> Option<(Network, PostId)> {
     }
 }
 
+/// The audience that was named, or else the user's default for an item that starts a thread.
+fn audience_or_default<'a>(
+    private: Private<'_>,
+    audience: Option<&'a str>,
+    relation: &Relation,
+) -> Result<Option<&'a str>, StoreError> {
+    Ok(match (audience, relation) {
+        (None, Relation::Post | Relation::Quote(_)) => Some(default_audience::get(private)?.name()),
+        _ => audience,
+    })
+}
+
 /// The community that a new item is for. A reply or like is in that of its target.
 fn community(
     private: Private<'_>,
@@ -112,8 +124,8 @@ fn community(
 
 impl Node {
     /// Starts a post of this `date` for an audience: `public`, `friends`, a group's name or `community:ID`. Without
-    /// one, a reply or like has the audience of its target, and anything else is public. A reply, like
-    /// or repost of another network's post goes only to that network.
+    /// one, a reply or like has the audience of its target, a repost is public, and anything else has the user's default.
+    /// A reply, like or repost of another network's post goes only to that network.
     ///
     /// # Errors
     /// [`FriendError`] if there is no such audience, or the relation does not allow it.
@@ -125,6 +137,7 @@ impl Node {
     ) -> Result<Composer<'_>, FriendError> {
         let relation = self.route(audience, relation).map_err(PublishError::from)?;
         let reader = self.home().store().read()?;
+        let audience = audience_or_default(reader.private()?, audience, &relation)?;
         if let Relation::Reply(Target::Item(account, id)) = relation
             && !reply_policy::allows(&reader, (account, id), self.account())?
         {
@@ -169,6 +182,7 @@ impl Node {
         relation: &Relation,
     ) -> Result<Option<Scope>, CommunityError> {
         let reader = self.home().store().read()?;
+        let audience = audience_or_default(reader.private()?, audience, relation)?;
         if let Some(id) = community(reader.private()?, audience, relation)? {
             return Ok(Some(Scope::Community(id)));
         }

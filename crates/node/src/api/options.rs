@@ -7,11 +7,18 @@ use super::{
     Node, Snapshot,
     settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
 };
-use crate::{identity::IdentityError, publishing::publish::PublishError, reading::read::ReadError};
+use crate::{
+    identity::IdentityError,
+    people::friends::{DefaultAudience, default_audience},
+    publishing::publish::PublishError,
+    reading::read::ReadError,
+};
 
 /// The preferences of this device.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Preferences {
+    /// Who can read a post or event that names no audience. All your devices share it.
+    pub audience: DefaultAudience,
     /// The language of the app; empty for the browser's.
     pub language: String,
     /// `light` or `dark`; empty for the system's.
@@ -24,6 +31,8 @@ pub struct Preferences {
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PreferencesChange {
+    /// Who can read a post or event that names no audience.
+    pub audience: Option<DefaultAudience>,
     /// `ar`, `de`, `en` or `es`; empty for the browser's.
     pub language: Option<String>,
     /// `light` or `dark`; empty for the system's.
@@ -52,6 +61,10 @@ impl Node {
                 )));
             }
         }
+        if let Some(audience) = change.audience {
+            let store = self.home().store();
+            store.write(|writer| default_audience::set(writer, audience))?;
+        }
         let save = || {
             change
                 .language
@@ -71,9 +84,15 @@ impl Node {
 }
 
 impl Snapshot<'_> {
+    /// Who can read a post or event that names no audience.
+    pub fn default_audience(&self) -> Result<DefaultAudience, ReadError> {
+        Ok(default_audience::get(self.reader.private()?)?)
+    }
+
     /// The preferences.
     pub fn preferences(&self) -> Result<Preferences, ReadError> {
         Ok(Preferences {
+            audience: self.default_audience()?,
             language: self.setting(&LANGUAGE)?,
             theme: self.setting(&THEME)?,
             hidden_notifications: self.setting(&HIDDEN_NOTIFICATIONS)?,

@@ -1,5 +1,5 @@
-//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts, invitations, answers to events and communities the same on the user's devices
-//! and in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
+//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts, invitations, answers to events, communities and the default audience
+//! the same on the user's devices and in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,7 @@ use crate::{
     communities::membership,
     identity::device_trust::OwnDevices,
     people::friends::{
-        FriendError,
+        DefaultAudience, FriendError, default_audience,
         preferences::{self, Values},
     },
     people::{events::answered, links},
@@ -161,6 +161,7 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
             .chain(reposts)
             .map(|key| (key, String::new())),
     );
+    values.extend(default_audience::preference(reader.private()?)?);
     values.extend(links::preferences(reader.private()?)?);
     values.extend(membership::preferences(reader.private()?)?);
     values.extend(answered::preferences(reader.private()?)?);
@@ -237,6 +238,11 @@ impl Node {
                 .write(|writer| answered::apply_shared(writer.private(), subject, value, now))?,
             (membership::PREFERENCE, _) => {
                 store.write(|writer| membership::apply_shared(writer, subject, value, now))?
+            }
+            (default_audience::PREFERENCE, _)
+                if let Some(audience) = value.and_then(DefaultAudience::named) =>
+            {
+                store.write(|writer| default_audience::set(writer, audience))?
             }
             ("hashtag", _) => self.follow_hashtag(subject, value.is_some())?,
             ("hide-reposts", Some(account)) => self.hide_reposts(account, value.is_some())?,

@@ -30,7 +30,7 @@ type Result<T> = std::result::Result<T, CommunityError>;
 pub struct CommunityChange {
     /// Its name.
     pub name: Option<String>,
-    /// Whether a new community is end-to-end encrypted. That cannot be changed.
+    /// Whether a new community is end-to-end encrypted, as it is by default. That cannot be changed.
     pub private: Option<bool>,
     /// Its description and rules, as plain text.
     pub rules: Option<String>,

@@ -33,7 +33,7 @@ use crate::{
         groups::{joining, manage},
     },
     people::{
-        friends::{self, FriendError},
+        friends::{self, FriendError, default_audience},
         links::{AcceptedLink, ManagedLink},
     },
     reading::read,
@@ -158,7 +158,7 @@ impl Invitations<'_> {
         if invitation.is_community && is_new && (code.is_some() || !IN_BROWSER) {
             let takes_place = takes_place && view.place.is_some();
             Box::pin(self.join_community(&invitation, text, takes_place)).await?;
-            return self.show(text);
+            return self.accepted(text);
         }
         if IN_BROWSER && !self.0.hosts().has_active()? && (code.is_none() || !is_new) {
             match guest_code(text) {
@@ -182,7 +182,7 @@ impl Invitations<'_> {
             }
             result => result?,
         }
-        self.show(text)
+        self.accepted(text)
     }
 
     /// Accepts the invitation in a long form without waiting for anyone. The running node does the rest.
@@ -196,6 +196,12 @@ impl Invitations<'_> {
             true => self.accept_community(&invitation, text)?,
             false => self.present(self.accepted_link(&invitation, text)?, &invitation)?,
         }
+        self.accepted(text)
+    }
+
+    fn accepted(self, text: &str) -> Result<InvitationView> {
+        let own = self.0.account();
+        self.write(|_, writer| Ok(default_audience::note_invited(writer, own)?))?;
         self.show(text)
     }
 

@@ -29,7 +29,13 @@ pub(crate) fn found(node: &Node) -> String {
     text(
         &community(
             node,
-            &["create", "Choir <b>", "--rules", "Be kind.\r\nSing."],
+            &[
+                "create",
+                "Choir <b>",
+                "--public",
+                "--rules",
+                "Be kind.\r\nSing.",
+            ],
         )["id"],
     )
     .to_owned()

@@ -114,7 +114,7 @@ fn the_api_founds_posts_in_and_moderates_a_community() {
     let new = full.json(
         "POST /api/v1/communities",
         "",
-        r#"{"name":"Choir","rules":"Sing"}"#,
+        r#"{"name":"Choir","rules":"Sing","private":false}"#,
     );
     let id = text(&new["id"]);
     let path = format!("/api/v1/communities/{id}");

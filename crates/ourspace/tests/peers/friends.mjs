@@ -29,7 +29,7 @@ async function publish(page, audience, text) {
   if (audience) await page.selectOption("[name=audience]", audience);
   await page.fill("#text", text);
   await page.click("#composer .send .button");
-  await post(page, text).waitFor();
+  await post(page, text.split(" https:")[0]).waitFor();
 }
 
 // Two seconds of a moving picture.
@@ -80,11 +80,13 @@ await press(ada, "Save");
 await shows(ada, "Members: 1");
 await inspect(ada, "list");
 
-// A link in a friends-only post is not fetched for a preview.
+// A link is not fetched before the user asks for its preview or posts it publicly.
 await ada.go("/");
-ada.on("request", (request) => request.url().endsWith("/card") && complaints.push(request.url()));
+const fetched = [];
+ada.on("request", (request) => request.url().endsWith("/card") && fetched.push(new URLSearchParams(request.postData()).get("url")));
+await ada.selectOption("[name=audience]", "public");
+await Promise.all([ada.waitForResponse("**/write/link"), ada.fill("#text", "https://secret-page.invalid/ ")]);
 await ada.selectOption("[name=audience]", "Family");
-await ada.fill("#text", "https://secret-page.invalid/ ");
 const video = await record(ada);
 await ada.setInputFiles("[data-choose]", job.files);
 await ada.setInputFiles("[data-choose]", video);
@@ -120,9 +122,18 @@ await ada.getByText("Manage").click();
 await press(ada, "Remove friend");
 await shows(ada, "You haven't added any friends yet");
 await ada.go("/");
-assert.equal(await ada.inputValue("[name=audience]"), "Family");
-await publish(ada, "friends", "After the removal");
-await publish(ada, "public", "In public");
+assert.equal(await ada.inputValue("[name=audience]"), "public");
+
+// The audience that a browser stored under 0.5.0 becomes the default, and one public post does not change that.
+await ada.evaluate(() => localStorage.setItem("audience", "Family"));
+await ada.go("/");
+await ada.waitForFunction(() => !localStorage.getItem("audience"));
+await ada.go("/");
+await publish(ada, null, "After the removal");
+await post(ada, "After the removal").locator(".lock").waitFor();
+await publish(ada, "public", "In public https://public-page.invalid/ today");
+assert.deepEqual(fetched, ["https://public-page.invalid/"]);
+await ada.waitForFunction(() => document.querySelector("[name=audience]").value === "friends");
 assert.equal(await post(ada, "In public").locator(".lock").count(), 0);
 await arrives(bea, "/", "In public");
 

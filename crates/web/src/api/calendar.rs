@@ -35,7 +35,7 @@ pub(super) const ROUTES: &[Route] = &[
                 )),
                 &[(
                     "audience",
-                    "`public` (the default), `friends`, the name of a group, or `community:ID`.",
+                    "`public`, `friends`, the name of a group, or `community:ID`. The default is that of `GET /settings`.",
                 )],
             ),
             &[(
@@ -124,6 +124,9 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
         call.needs_friends()?;
     }
     let composer = node.composer(audience, Relation::Post, node.now())?;
+    if !composer.is_for_feed() {
+        call.needs_friends()?;
+    }
     let sent = composer.publish_event(new, call.key())?;
     Answer::sent(sent, |posted| call.posted(&posted).map(Answer::made))
 }

@@ -1,6 +1,6 @@
 //! Routes for preferences and storage.
 
-use ourspace_node::sync::mirror::mirrors;
+use ourspace_node::{api::PreferencesChange, sync::mirror::mirrors};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -14,7 +14,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         "GET",
         "/settings",
-        "Get the language, the theme and the hidden notifications.",
+        "Get the default audience, the language, the theme and the hidden notifications.",
         Some("settings"),
         preferences,
     ),
@@ -22,7 +22,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "PATCH",
             "/settings",
-            "Change those. Omitted fields are unchanged.",
+            "Change those. Omitted fields are unchanged. The audience needs the friends scope.",
             Some("settings"),
             change,
         ),
@@ -61,7 +61,11 @@ fn preferences(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn change(call: &ApiCall) -> Result<Answer, Problem> {
-    call.app.node.change_preferences(&call.sent()?)?;
+    let change: PreferencesChange = call.sent()?;
+    if change.audience.is_some() {
+        call.needs_friends()?;
+    }
+    call.app.node.change_preferences(&change)?;
     preferences(call)
 }
 

@@ -50,7 +50,7 @@ pub(super) struct Draft {
     targets: Targets,
     files: Vec<File>,
     /// `public`, `friends` or the name of a group. A reply or like has the audience of its target;
-    /// anything else is public by default.
+    /// a post or quote has that of `GET /settings` by default.
     audience: Option<String>,
     /// Cross-post a public post to these networks.
     also: Vec<Network>,

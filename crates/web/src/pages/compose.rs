@@ -140,7 +140,10 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> PageResult {
     page.shell.typed = Typed {
         text: form.text("text").to_owned(),
         warning: form.text("warning").to_owned(),
-        audience: form.text("audience").to_owned(),
+        audience: form
+            .given("audience")
+            .unwrap_or(&page.shell.typed.audience)
+            .to_owned(),
         poll: poll_options(form),
         replies: form.text("replies").to_owned(),
         ..page.shell.typed

@@ -7,7 +7,7 @@ use ourspace_node::{communities::InCommunity, foreign::Network};
 pub(super) struct Typed {
     pub(super) text: String,
     pub(super) warning: String,
-    /// The selected audience; empty for the default.
+    /// The selected audience.
     pub(super) audience: String,
     /// The user's groups.
     pub(super) groups: Vec<String>,

@@ -410,6 +410,7 @@ impl PageRequest {
                 }),
             },
             typed: Typed {
+                audience: view.snapshot.default_audience()?.name().to_owned(),
                 groups: view.snapshot.group_names()?,
                 unconfirmed: view.snapshot.unconfirmed_friends()?,
                 networks: view

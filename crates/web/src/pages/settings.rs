@@ -11,10 +11,11 @@ use axum::{
 use ourspace_node::{
     account::encryption::Encryption,
     api::{
-        Muted,
+        Muted, PreferencesChange,
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
     },
     home::autostart::ServiceView,
+    people::friends::DefaultAudience,
     publishing::{
         attach::Attacher,
         compose::{ProfileEdit, as_typed},
@@ -253,7 +254,7 @@ pub(super) fn mute(request: &PageRequest, Fields(sent): Fields<Mute>) -> PageRes
     Ok(request.back("/settings"))
 }
 
-/// Saves the profile, language and theme.
+/// Saves the profile, default audience, language and theme.
 pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     request
@@ -304,6 +305,10 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             {
                 LANGUAGE.set(request.home(), &language.to_owned())?;
             }
+            request.node().change_preferences(&PreferencesChange {
+                audience: form.given("audience").and_then(DefaultAudience::named),
+                ..PreferencesChange::default()
+            })?;
             if let Some(look @ ("" | "light" | "dark")) = form.field("look") {
                 THEME.set(request.home(), &look.to_owned())?;
             }

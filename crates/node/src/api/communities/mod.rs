@@ -101,7 +101,7 @@ impl Communities<'_> {
         let now = self.0.safe_time();
         let id = self.write(|writer| {
             let mut editor =
-                Editor::create(writer, &identity, name, change.private == Some(true), now)?;
+                Editor::create(writer, &identity, name, change.private != Some(false), now)?;
             editor.change(change)?;
             Ok(editor.id)
         })?;

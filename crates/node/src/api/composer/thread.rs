@@ -85,7 +85,9 @@ impl Composer<'_> {
 
     /// A composer with the same readers. Those cannot come from the parent, which may still wait at the gate.
     fn reply(&self, relation: Relation) -> Result<Self, FriendError> {
-        let mut reply = self.node.composer(None, Relation::Post, self.node.now())?;
+        let mut reply = self
+            .node
+            .composer(Some("public"), Relation::Post, self.node.now())?;
         reply.relation = relation;
         (reply.readers, reply.community) = (self.readers, self.community);
         reply.is_encrypted = self.is_encrypted;

@@ -39,6 +39,7 @@
 //! the user's other devices are envelopes in the feed. The daemon calls `Node::sync_friends` after
 //! each change, to decrypt what has arrived and publish what is due.
 
+pub(crate) mod default_audience;
 pub(crate) mod devices;
 mod error;
 pub(crate) mod follows;
@@ -64,6 +65,7 @@ pub(crate) mod share;
 pub(crate) mod tickets;
 pub(crate) mod view;
 
+pub use default_audience::DefaultAudience;
 pub use error::FriendError;
 pub use manage::GroupEdit;
 pub use media::DecryptingStream;

@@ -44,9 +44,12 @@ enum Command {
     Create {
         /// Its name
         name: String,
-        /// Encrypt it end to end, so that only members and those with a link can read it
+        /// Encrypt it end to end, so that only members and those with a link can read it [default]
         #[arg(long)]
         private: bool,
+        /// Let anyone who has its ID read it
+        #[arg(long, conflicts_with = "private")]
+        public: bool,
         #[command(flatten)]
         fields: Fields,
     },
@@ -125,7 +128,7 @@ impl Fields {
 }
 
 /// Parses one of an enum's names in JSON.
-fn choice<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+pub(super) fn choice<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     serde_json::from_value(text.to_lowercase().into()).map_err(|error| error.to_string())
 }
 
@@ -142,15 +145,16 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         Command::Create {
             name,
             private,
+            public,
             fields,
         } => {
             context.signing_time()?;
             let change = CommunityChange {
-                private: Some(private),
+                private: (private || public).then_some(private),
                 ..fields.into_change(None)
             };
             let view = communities.create(&name, change)?;
-            let readers = match private {
+            let readers = match view.private {
                 true => "only its members and anyone who has a link to it can read it",
                 false => "anyone who has its ID can read it",
             };

@@ -40,7 +40,7 @@ enum Command {
         title: String,
         #[command(flatten)]
         fields: Fields,
-        /// Audience: public, friends or a group of friends
+        /// Audience: public, friends or a group of friends [default: see `ourspace settings`]
         #[arg(long, value_name = "NAME")]
         audience: Option<String>,
         /// Post it in the community with this ID or name

@@ -3,6 +3,7 @@
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::{Hit, PreferencesChange},
+    people::friends::DefaultAudience,
     reading::item_ref,
 };
 use ourspace_web::responses::PeopleLists;
@@ -37,11 +38,14 @@ pub(crate) enum Command {
         #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
         limit: usize,
     },
-    /// Show or change the language, theme and notifications
+    /// Show or change the default audience, language, theme and notifications
     #[command(
         after_help = "Examples:\n  ourspace settings --theme dark --hide-notifications like,repost"
     )]
     Settings {
+        /// Who can read posts and events that name no audience, on all your devices
+        #[arg(long, value_name = "public|friends", value_parser = super::community::choice::<DefaultAudience>)]
+        audience: Option<DefaultAudience>,
         /// ar, de, en or es; empty for the browser's
         #[arg(long)]
         language: Option<String>,
@@ -92,23 +96,28 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
             timeline::print(context, &node, &hits)
         }
         Command::Settings {
+            audience,
             language,
             theme,
             hide_notifications,
         } => {
-            let mut change = PreferencesChange::default();
-            (change.language, change.theme) = (language, theme);
-            change.hidden_notifications = hide_notifications.map(|all| {
-                all.split_terminator(',')
-                    .map(|one| one.trim().to_owned())
-                    .collect()
-            });
+            let change = PreferencesChange {
+                audience,
+                language,
+                theme,
+                hidden_notifications: hide_notifications.map(|all| {
+                    all.split_terminator(',')
+                        .map(|one| one.trim().to_owned())
+                        .collect()
+                }),
+            };
             context.node()?.change_preferences(&change)?;
             let all = node.snapshot()?.preferences()?;
             context.output.answer(
                 &all,
                 format!(
-                    "language: {}\ntheme: {}\nhidden notifications: {}",
+                    "audience: {}\nlanguage: {}\ntheme: {}\nhidden notifications: {}",
+                    all.audience.name(),
                     all.language,
                     all.theme,
                     all.hidden_notifications.join(", ")

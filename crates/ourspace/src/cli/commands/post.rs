@@ -61,7 +61,7 @@ pub(crate) struct Arguments {
     /// Post text (`-` for standard input), or an emoji with --like
     #[arg(value_name = "TEXT")]
     text: Vec<String>,
-    /// Who can read it: public, friends, or a group [default: public; for a reply or like, that of the post]
+    /// Who can read it: public, friends, or a group [default: see `ourspace settings`; for a reply or like, that of the post]
     #[arg(long, value_name = "public|friends|NAME")]
     audience: Option<String>,
     /// Post it in the community with this ID or name, instead of your feed

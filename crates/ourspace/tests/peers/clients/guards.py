@@ -46,7 +46,7 @@ def privacy():
     ada("audience", "add", "Family", bob.account)
     ada("post", "For a few", "--audience", "Family")
     full(f"DELETE v1/statuses/{full('GET v1/timelines/home').json()[0]['id']}", 422)
-    ada("community", "create", "Choir")
+    ada("community", "create", "Choir", "--public")
     ada("post", "For the choir", "--community", "Choir")
     sung = full("GET v1/timelines/home").json()[0]
     assert "choir" in sung["content"] and sung["visibility"] == "public"

@@ -39,7 +39,7 @@ pub(super) fn play(
     ines: &Node,
     is_stopped: &dyn Fn() -> bool,
 ) -> Result<(), Failure> {
-    let mut poll = ines.composer(None, Relation::Post, ines.now())?;
+    let mut poll = ines.composer(Some("public"), Relation::Post, ines.now())?;
     let options = ["The lake", "The old forest", "The dunes"].map(str::to_owned);
     poll.configure(
         Some(Poll::new(&options, None, ines.now())?),

@@ -1,0 +1,69 @@
+//! The audience of a post or event that names none. The user's devices share it (spec 11.10).
+
+use ourspace_platform::IN_BROWSER;
+use ourspace_protocol::account::Account;
+use ourspace_store::{Private, StoreError, Writer};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+const SETTING: &str = "post.audience";
+/// The kind of its shared preference.
+pub(crate) const PREFERENCE: &str = "default-audience";
+
+/// Who can read a post or event that names no audience.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum DefaultAudience {
+    /// Anyone.
+    Public,
+    /// The user's friends.
+    Friends,
+}
+
+impl DefaultAudience {
+    /// Its name as an audience.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Public => "public",
+            Self::Friends => "friends",
+        }
+    }
+
+    /// The one with this name.
+    #[must_use]
+    pub fn named(name: &str) -> Option<Self> {
+        [Self::Public, Self::Friends]
+            .into_iter()
+            .find(|one| one.name().eq_ignore_ascii_case(name))
+    }
+}
+
+fn stored(private: Private<'_>) -> Result<Option<DefaultAudience>, StoreError> {
+    private.setting(SETTING)
+}
+
+/// The audience in effect. An account in the browser app has come by invitation, even if none is stored.
+pub(crate) fn get(private: Private<'_>) -> Result<DefaultAudience, StoreError> {
+    Ok(stored(private)?.unwrap_or(match IN_BROWSER {
+        true => DefaultAudience::Friends,
+        false => DefaultAudience::Public,
+    }))
+}
+
+pub(crate) fn set(writer: &Writer<'_>, audience: DefaultAudience) -> Result<(), StoreError> {
+    writer.put_setting(SETTING, &audience)
+}
+
+/// Someone who comes by invitation does not write for the whole web, unless they have chosen to.
+pub(crate) fn note_invited(writer: &Writer<'_>, own: Account) -> Result<(), StoreError> {
+    if stored(writer.private())?.is_none() && writer.counts(own)?.posts == 0 {
+        set(writer, DefaultAudience::Friends)?;
+    }
+    Ok(())
+}
+
+/// The key and value of the shared preference.
+pub(crate) fn preference(private: Private<'_>) -> Result<Option<(String, String)>, StoreError> {
+    Ok(stored(private)?.map(|one| (format!("{PREFERENCE}/"), one.name().to_owned())))
+}
