@@ -13,7 +13,10 @@ use ourspace_protocol::{
 };
 use ourspace_store::{CommunityRow, KeptFile, StoreError};
 
-use super::exchange::{Exchange, Remote, Result};
+use super::{
+    exchange::{Exchange, Remote, Result},
+    retry::Retry,
+};
 use crate::handle::offload::offload;
 use crate::{
     communities::{

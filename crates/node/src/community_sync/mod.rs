@@ -13,6 +13,7 @@ mod exchange;
 mod files;
 mod hear;
 pub(crate) mod peers;
+mod retry;
 mod serve;
 pub(crate) mod sync;
 

@@ -24,6 +24,7 @@ mod club_notices;
 mod communities;
 mod community_settings;
 mod compose;
+mod composer_choices;
 mod composer_state;
 mod connections;
 mod contacts;
