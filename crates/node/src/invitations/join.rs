@@ -33,7 +33,7 @@ use crate::{
         groups::{joining, manage},
     },
     people::{
-        friends::{self, FriendError, default_audience},
+        friends::{self, DefaultAudience, FriendError, default_audience},
         links::{AcceptedLink, ManagedLink},
     },
     reading::read,
@@ -201,7 +201,9 @@ impl Invitations<'_> {
 
     fn accepted(self, text: &str) -> Result<InvitationView> {
         let own = self.0.account();
-        self.write(|_, writer| Ok(default_audience::note_invited(writer, own)?))?;
+        if default_audience::should_become_friends(&self.0.home().store().read()?, own)? {
+            self.write(|_, writer| Ok(default_audience::set(writer, DefaultAudience::Friends)?))?;
+        }
         self.show(text)
     }
 

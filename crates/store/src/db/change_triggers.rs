@@ -10,7 +10,7 @@ pub(crate) const FULL: &str = "*";
 pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(crate) const BY_ROW: [(&str, &[&str]); 27] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 28] = [
     ("accepted_link", &["id"]),
     ("answered_event", &["id"]),
     ("bookmark", &["address", "id"]),
@@ -23,6 +23,7 @@ pub(crate) const BY_ROW: [(&str, &[&str]); 27] = [
     ("community_membership", &["id"]),
     ("connection", &["address"]),
     ("contact", &["peer"]),
+    ("default_audience", &["id"]),
     ("draft", &["id"]),
     ("draft_image", &["draft", "name"]),
     ("event_answer", &["event", "address"]),

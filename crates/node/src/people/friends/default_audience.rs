@@ -1,16 +1,16 @@
-//! The audience of a post or event that names none. The user's devices share it (spec 11.10).
+//! The audience of a post or event that does not specify one. The user's devices share it (spec 11.10).
 
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::account::Account;
-use ourspace_store::{Private, StoreError, Writer};
+use ourspace_store::{Document, Private, Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-const SETTING: &str = "post.audience";
+const ROW: [u8; 32] = [0; 32];
 /// The kind of its shared preference.
 pub(crate) const PREFERENCE: &str = "default-audience";
 
-/// Who can read a post or event that names no audience.
+/// The default audience of posts and events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum DefaultAudience {
@@ -39,8 +39,16 @@ impl DefaultAudience {
     }
 }
 
+impl Document for DefaultAudience {
+    const TABLE: &'static str = "default_audience";
+
+    fn id(&self) -> [u8; 32] {
+        ROW
+    }
+}
+
 fn stored(private: Private<'_>) -> Result<Option<DefaultAudience>, StoreError> {
-    private.setting(SETTING)
+    private.document(&ROW)
 }
 
 /// The audience in effect. An account in the browser app has come by invitation, even if none is stored.
@@ -52,15 +60,12 @@ pub(crate) fn get(private: Private<'_>) -> Result<DefaultAudience, StoreError> {
 }
 
 pub(crate) fn set(writer: &Writer<'_>, audience: DefaultAudience) -> Result<(), StoreError> {
-    writer.put_setting(SETTING, &audience)
+    writer.private().put_document(&audience)
 }
 
 /// Someone who comes by invitation does not write for the whole web, unless they have chosen to.
-pub(crate) fn note_invited(writer: &Writer<'_>, own: Account) -> Result<(), StoreError> {
-    if stored(writer.private())?.is_none() && writer.counts(own)?.posts == 0 {
-        set(writer, DefaultAudience::Friends)?;
-    }
-    Ok(())
+pub(crate) fn should_become_friends(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(stored(reader.private()?)?.is_none() && reader.counts(own)?.posts == 0)
 }
 
 /// The key and value of the shared preference.
