@@ -193,7 +193,9 @@ mod slow {
 
         let ada = beside(copy(&lost.shell), &laptop);
         ada.dial(&bea);
-        assert!(reaches_reader(&laptop, &ada, "Meanwhile"));
+        // A paused copy is no source, so this post waits for the end of the pause.
+        laptop.post(&["--audience", "friends", "Meanwhile"]);
+        until("the post", || reads(&ada, &ada.account, "Meanwhile"));
         until("the end of the pause", || {
             ada.shell.json(&["held"])["paused"] == false
         });
