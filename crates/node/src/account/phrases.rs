@@ -1,7 +1,7 @@
 //! A new account's recovery phrase and successor phrase, until the user has written them down.
 //!
 //! They are encrypted under the account key, so they need the password, and survive a change of it.
-//! A backup has only the recovery phrase: the successor phrase is the rescue from whoever opens one.
+//! A backup has only the recovery phrase: the successor phrase is the rescue from a thief who opens one.
 
 use std::io::Read as _;
 

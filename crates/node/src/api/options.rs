@@ -17,7 +17,7 @@ use crate::{
 /// The preferences of this device.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Preferences {
-    /// Who can read a post or event that names no audience. All your devices share it.
+    /// The default audience of posts and events. All your devices share it.
     pub audience: DefaultAudience,
     /// The language of the app; empty for the browser's.
     pub language: String,
@@ -31,7 +31,7 @@ pub struct Preferences {
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PreferencesChange {
-    /// Who can read a post or event that names no audience.
+    /// The default audience of posts and events.
     pub audience: Option<DefaultAudience>,
     /// `ar`, `de`, `en` or `es`; empty for the browser's.
     pub language: Option<String>,
@@ -84,7 +84,7 @@ impl Node {
 }
 
 impl Snapshot<'_> {
-    /// Who can read a post or event that names no audience.
+    /// The default audience of posts and events.
     pub fn default_audience(&self) -> Result<DefaultAudience, ReadError> {
         Ok(default_audience::get(self.reader.private()?)?)
     }

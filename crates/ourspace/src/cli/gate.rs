@@ -3,7 +3,7 @@
 use clap::Args;
 use ourspace_daemon::catch_up;
 use ourspace_node::{
-    api::{Intent, Node, Sent},
+    api::{HeldItem, Intent, Node, Sent},
     home::running,
 };
 use ourspace_platform::task::block_on;
@@ -48,7 +48,7 @@ impl Context {
             Sent::Done(value) => return report(value),
             Sent::Waiting(item) => item,
         };
-        let (id, kind) = (&item.id, item.kind);
+        let HeldItem { id, kind, .. } = &*item;
         let text = match (&item.problem, item.waiting) {
             (Some(why), None) => format!("{kind} {id} was not sent: {why}\nsee `ourspace held`"),
             (problem, why) => format!(

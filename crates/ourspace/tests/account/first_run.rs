@@ -33,7 +33,7 @@ fn check_stored(shell: &Shell, phrases: &serde_json::Value) {
     restored
         .run(&["restore", shell.folder().join("backup").to_str().unwrap()])
         .ok();
-    // Whoever opens a backup must not get the account's rescue too.
+    // A thief who opens a backup must not get the account's rescue too.
     let only_recovery = json!({ "pending": true, "recovery": phrases["recovery"] });
     assert_eq!(restored.json(&["phrases"]), only_recovery);
     restored.run(&["phrases", "--written"]).ok();

@@ -235,10 +235,8 @@ async fn submit(request: PageRequest, body: Multipart) -> Response {
     request
         .answer(move |request| {
             let form = form?;
-            let (id, seen) = (
-                form.text("draft").parse().ok(),
-                form.text("revision").parse().ok(),
-            );
+            let id = form.text("draft").parse().ok();
+            let seen = form.text("revision").parse().ok();
             let mut draft = save(request, &form, id, seen, content(&form))?;
             let mut images = String::new();
             let result = add_images(request, &form, &mut draft, &mut images)

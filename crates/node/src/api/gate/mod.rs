@@ -219,7 +219,8 @@ impl Gate<'_> {
             Err(error) if is_wait(&error) => {}
             result => return result.map(Sent::Done),
         }
-        let (own, now) = (self.0.account(), self.0.safe_time());
+        let own = self.0.account();
+        let now = self.0.safe_time();
         let queued = home.write(|writer| {
             Ok::<_, FriendError>(waiting::push(writer, own, scope, action, stage, now)?)
         })?;

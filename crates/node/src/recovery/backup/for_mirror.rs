@@ -78,7 +78,7 @@ pub(super) fn append(
         home.store()
             .write(|writer| writer.put_setting(LINEAGE, &lineage))?;
     }
-    // A stolen recovery phrase must not lead to guesses of the password. Whoever opens this has that phrase.
+    // A stolen recovery phrase must not lead to guesses of the password. Opening this backup takes that phrase.
     let sources = Sources::collect(
         home,
         home.path(),

@@ -58,7 +58,7 @@ impl Sources {
         // The lock guards against a backup that begins meanwhile. A file system without locks can still be backed up.
         let _lock = File::create(scratch.path().join(LOCK)).inspect(|file| drop(file.lock()));
         let copy = scratch.path().join("store.db");
-        // Whoever opens a backup must not get the successor phrase, which is the account's rescue.
+        // A thief who opens a backup must not get the successor phrase, which is the account's rescue.
         let phrases = phrases::setting(home.account()?);
         let excluded = [&EXCLUDED_SETTINGS[..], &[&*phrases], without].concat();
         let kept = home.store().snapshot_without(&copy, media, &excluded)?;

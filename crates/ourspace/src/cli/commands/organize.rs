@@ -43,7 +43,7 @@ pub(crate) enum Command {
         after_help = "Examples:\n  ourspace settings --theme dark --hide-notifications like,repost"
     )]
     Settings {
-        /// Who can read posts and events that name no audience, on all your devices
+        /// Default audience of posts and events, on all your devices
         #[arg(long, value_name = "public|friends", value_parser = super::community::choice::<DefaultAudience>)]
         audience: Option<DefaultAudience>,
         /// ar, de, en or es; empty for the browser's

@@ -121,13 +121,12 @@ fn a_public_and_a_private_community_admit_a_newcomer_and_take_new_posts() {
     let all = list(&archive.expected["communities"]);
     assert_eq!(all.len(), 2);
     for community in all {
-        let (id, name) = (text(&community["id"]), text(&community["name"]));
+        let id = text(&community["id"]);
+        let name = text(&community["name"]);
         public::join(&cy, &community["link"]);
         public::post(&bob, id, "After the upgrade");
-        let (first, second) = (
-            format!("Welcome to {name}"),
-            format!("Glad to be in {name}"),
-        );
+        let first = format!("Welcome to {name}");
+        let second = format!("Glad to be in {name}");
         let posts = [first.as_str(), second.as_str(), "After the upgrade"];
         public::show(&[&ada, &bob, &cy], id, &posts);
     }
