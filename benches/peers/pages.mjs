@@ -15,7 +15,9 @@ const browser = await chromium.launch({
 const page = await (await browser.newContext({ viewport: { width: 1280, height: 900 } })).newPage()
 page.setDefaultTimeout(60_000)
 await page.goto(job.app)
-const at = (path) => new URL(path, job.app).href
+await page.waitForURL(/\.localhost:\d+\/$/)
+const home = page.url()
+const at = (path) => new URL(path, home).href
 
 // As a browser asks: over one connection that stays.
 const cookie = (await page.context().cookies()).map((one) => `${one.name}=${one.value}`).join('; ')
@@ -149,6 +151,7 @@ const phone = await puppeteer.launch({
 })
 const judged = await phone.newPage()
 await judged.goto(job.app)
+await judged.waitForURL(home)
 const onlyCategories = ['performance', 'accessibility', 'best-practices']
 for (const path of ['/', `/at/${job.thread.split('/')[0]}`, `/at/${job.thread}`, '/people']) {
   const runs = []

@@ -127,7 +127,7 @@ impl Launch {
             .worker_threads(2)
             .enable_all()
             .build()?;
-        let app = runtime.block_on(WebServer::bind(app_port(&options), path))?;
+        let app = runtime.block_on(WebServer::bind_app(app_port(&options), path))?;
         let router = AppRouter::new(Hosts::loopback(app.address), key.clone());
         let mut supervisor = Supervisor::default();
         runtime.block_on(async { supervisor.start(services::http("app", &app, router.router())) });

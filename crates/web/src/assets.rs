@@ -27,6 +27,8 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/field-error.js"),
     ),
+    #[cfg(not(target_family = "wasm"))]
+    ("enter.js", JS, include_bytes!("../assets/enter.js")),
     ("event.js", JS, include_bytes!("../assets/event.js")),
     ("invite.js", JS, include_bytes!("../assets/invite.js")),
     ("inbox.js", JS, include_bytes!("../assets/inbox.js")),

@@ -5,7 +5,8 @@ pub(crate) mod phone;
 pub(crate) mod public_server;
 
 use std::{
-    net::{Ipv4Addr, SocketAddr},
+    io,
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
     path::Path,
     sync::Arc,
 };
@@ -25,8 +26,10 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct WebServer {
     pub(crate) address: SocketAddr,
-    /// The first run takes it, and later ones bind the address again.
-    listener: Arc<Mutex<Option<Listener>>>,
+    /// The same port on `::1`, where browsers try names under `localhost` first.
+    second: Option<SocketAddr>,
+    /// The first run takes them, and later ones bind the addresses again.
+    listeners: Arc<Mutex<Vec<Listener>>>,
 }
 
 impl WebServer {
@@ -34,20 +37,45 @@ impl WebServer {
         Self::bind_on(Ipv4Addr::LOCALHOST, port, home).await
     }
 
+    /// Binds the app's port on both loopback addresses, so that no other program can answer for its name.
+    pub(crate) async fn bind_app(port: Port, home: &Path) -> Result<Self> {
+        let mut server = Self::bind(port, home).await?;
+        let second = SocketAddr::from((Ipv6Addr::LOCALHOST, server.address.port()));
+        match Net.listen(second).await {
+            Ok(listener) => {
+                server.listeners.lock().await.push(listener);
+                server.second = Some(second);
+            }
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
+                anyhow::bail!(
+                    "another program listens on {second}; stop it, or choose another --port"
+                );
+            }
+            Err(error) => tracing::debug!(%error, "this computer has no IPv6"),
+        }
+        Ok(server)
+    }
+
     async fn bind_on(host: Ipv4Addr, port: Port, home: &Path) -> Result<Self> {
         let listener = port.listen(host, home).await?;
         Ok(Self {
             address: listener.local_addr()?,
-            listener: Arc::new(Mutex::new(Some(listener))),
+            second: None,
+            listeners: Arc::new(Mutex::new(vec![listener])),
         })
     }
 
     pub(crate) async fn serve(self, router: Router, stop: CancellationToken) -> Result<()> {
-        let listener = match self.listener.lock().await.take() {
-            Some(listener) => listener,
-            None => Net.listen(self.address).await?,
+        let mut listeners = std::mem::take(&mut *self.listeners.lock().await);
+        if listeners.is_empty() {
+            for address in std::iter::once(self.address).chain(self.second) {
+                listeners.push(Net.listen(address).await?);
+            }
+        }
+        let serve = |listener| {
+            ourspace_web::serve(listener, router.clone(), stop.clone().cancelled_owned())
         };
-        ourspace_web::serve(listener, router, stop.cancelled_owned()).await;
+        futures::future::join_all(listeners.into_iter().map(serve)).await;
         Ok(())
     }
 }

@@ -10,6 +10,7 @@ mod cli_setup_slow;
 mod display_names;
 mod first_run;
 mod lost_secrets;
+mod peers_cookie;
 mod peers_handles;
 mod peers_init;
 mod peers_keyring;

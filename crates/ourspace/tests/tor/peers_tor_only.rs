@@ -137,16 +137,18 @@ fn use_node(node: &Node, network: &TorNetwork, url: &str) {
             assert!(!text.contains(secret), "{secret} in {file}");
         }
     }
-    // Its only sockets are the two loopback ports of the app and the feed.
+    // Its only sockets are the loopback ports of the feed and the app, which listens on both addresses.
     let listening = host(&node.shell)
         .command("ss")
         .arg("-Hltun")
         .output()
         .unwrap();
     let listening = String::from_utf8(listening.stdout).unwrap();
-    let is_local = |line: &str| line.starts_with("tcp") && line.contains(" 127.0.0.1:");
+    let is_local = |line: &str| {
+        line.starts_with("tcp") && (line.contains(" 127.0.0.1:") || line.contains(" [::1]:"))
+    };
     assert!(
-        listening.lines().all(is_local) && listening.lines().count() == 2,
+        listening.lines().all(is_local) && listening.matches(" 127.0.0.1:").count() == 2,
         "{listening}"
     );
 }

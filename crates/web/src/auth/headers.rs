@@ -70,3 +70,13 @@ pub(crate) fn allow_form_redirect(mut response: Response) -> Response {
         .extend(policy.map(|policy| (CONTENT_SECURITY_POLICY, policy)));
     response
 }
+
+/// Lets a page's script reach one other origin.
+pub(crate) fn allow_connection(mut response: Response, origin: &str) -> Response {
+    let policy = POLICY.replace("connect-src 'self'", &format!("connect-src {origin}"));
+    let policy = HeaderValue::try_from(policy).ok();
+    response
+        .headers_mut()
+        .extend(policy.map(|policy| (CONTENT_SECURITY_POLICY, policy)));
+    response
+}

@@ -10,7 +10,7 @@ use ourspace_node::account::access::Channel;
 use ourspace_protocol::onion::Onion;
 
 /// The default HTTP port.
-const HTTP: u16 = 80;
+pub(super) const HTTP: u16 = 80;
 
 /// The allowed host names, including their port.
 #[derive(Clone)]
@@ -107,6 +107,10 @@ impl Hosts {
     }
 
     fn knows(&self, name: &str) -> bool {
+        // Browsers resolve all names under `localhost` to loopback themselves (RFC 6761, 6.3).
+        let parent = name.split_once('.').map(|(_, parent)| parent);
+        let parent = parent.filter(|parent| parent.starts_with("localhost"));
+        let name = parent.unwrap_or(name);
         let names = self.names.as_ref();
         names.is_none_or(|names| names.iter().any(|host| host.eq_ignore_ascii_case(name)))
     }
@@ -142,7 +146,13 @@ mod tests {
             assert!(allowed(80, host), "{host}");
         }
         assert!(allowed(7878, "localhost:7878"));
-        for (port, host) in [(7878, "localhost"), (80, "localhost:81"), (80, "a.example")] {
+        assert!(allowed(7878, "a.localhost:7878"));
+        for (port, host) in [
+            (80, "a.localhost.example"),
+            (7878, "localhost"),
+            (80, "localhost:81"),
+            (80, "a.example"),
+        ] {
             assert!(!allowed(port, host), "{host} at {port}");
         }
     }

@@ -50,8 +50,13 @@ impl Key {
         self.derive("link")
     }
 
+    /// The secret name at which a browser on this computer keeps its cookie.
+    pub(super) fn host_name(&self) -> String {
+        format!("{:.16}.localhost", hex(&sha256(self.code().as_bytes())))
+    }
+
     pub(super) fn cookie(&self) -> String {
-        self.derive("cookie")
+        self.derive("private cookie")
     }
 
     pub(super) fn is_code(&self, given: &str) -> bool {
@@ -65,9 +70,12 @@ impl Key {
     /// 128 bits in hexadecimal.
     fn derive(&self, purpose: &str) -> String {
         let digest = sha256(&[&self.0[..], purpose.as_bytes()].concat());
-        let half = digest.iter().take(16);
-        half.map(|byte| format!("{byte:02x}")).collect()
+        hex(&digest[..16])
     }
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Compares hashes, so that timing does not reveal where the strings differ.

@@ -4,7 +4,8 @@
 //! page open in the browser. So every request must use one of this server's own host names, and a
 //! state-changing request must come from one of its own pages. Everything except sign-in itself
 //! also requires a cookie: a login of the browser's own, from a pairing code or the password, or on
-//! loopback only, the one from the link that the program prints.
+//! loopback only, the one from the link that the program prints. Browsers send a host's cookies to all
+//! of its ports, so on loopback they get theirs at a secret name, which no other local server knows.
 
 mod headers;
 mod hosts;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 
 use axum::http::{
     HeaderName, Method,
-    header::{COOKIE, ORIGIN, USER_AGENT},
+    header::{COOKIE, HOST, ORIGIN, USER_AGENT},
     request::Parts,
 };
 
@@ -23,11 +24,12 @@ use ourspace_node::{
     api::Node,
 };
 
-pub(crate) use headers::allow_form_redirect;
 pub use headers::{allow_any_origin, safe};
+pub(crate) use headers::{allow_connection, allow_form_redirect};
 pub use hosts::Hosts;
 pub use key::Key;
 
+const SEC_FETCH_DEST: HeaderName = HeaderName::from_static("sec-fetch-dest");
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 /// Where a Mastodon server sends the browser back to. It arrives without its cookie.
@@ -81,6 +83,14 @@ impl Session {
         self.cookies.iter().find_map(|secret| {
             access::login_of(node.home().path(), secret, &self.browser, node.now())
         })
+    }
+
+    /// The session of a browser that would have this cookie.
+    pub(crate) fn with_secret(&self, secret: &str) -> Self {
+        Self {
+            cookies: vec![secret.to_owned()],
+            ..self.clone()
+        }
     }
 
     /// The `Set-Cookie` value that stores a secret in this browser.
@@ -166,11 +176,34 @@ impl Auth {
             cookies: own.map(|(_, value)| value.to_owned()).collect(),
             browser: Browser {
                 channel: auth.hosts.channel,
-                origin: auth.hosts.origin(),
+                origin: auth.origin(),
                 user_agent: user_agent.unwrap_or_default().to_owned(),
             },
             auth,
         }
+    }
+
+    /// The origin that logins are valid for: on loopback, that of the secret name.
+    fn origin(&self) -> String {
+        match self.hosts.channel == Channel::Loopback && crate::ON_DESKTOP {
+            true => format!("http://{}", self.private_authority()),
+            false => self.hosts.origin(),
+        }
+    }
+
+    fn private_authority(&self) -> String {
+        match self.hosts.port() {
+            hosts::HTTP => self.key.host_name(),
+            port => format!("{}:{port}", self.key.host_name()),
+        }
+    }
+
+    /// Whether a browser has sent a request to a loopback name that other servers share, or can guess.
+    pub(crate) fn is_at_shared_name(&self, request: &Parts) -> bool {
+        crate::ON_DESKTOP
+            && self.hosts(request).channel == Channel::Loopback
+            && request.headers.contains_key(SEC_FETCH_DEST)
+            && (request.headers.get(HOST)).is_none_or(|host| *host != *self.private_authority())
     }
 
     /// Browsers send cookies to all ports of a host, so the name includes the port.
@@ -197,11 +230,9 @@ impl Auth {
         }
     }
 
-    /// Exchanges a sign-in code for a cookie that lasts a year.
+    /// Exchanges a sign-in code for the secret of a cookie.
     pub(crate) fn enter(&self, code: &str) -> Option<String> {
-        self.key
-            .is_code(code)
-            .then(|| self.cookie(&self.key.cookie()))
+        self.key.is_code(code).then(|| self.key.cookie())
     }
 }
 
@@ -252,7 +283,7 @@ mod tests {
 
     #[test]
     fn only_the_correct_key_authenticates() {
-        let cookie = auth().enter(&Key::new([7; 32]).code()).unwrap();
+        let cookie = auth().cookie(&auth().enter(&Key::new([7; 32]).code()).unwrap());
         let pair = cookie.split(';').next().unwrap();
         let among = format!("other=1; {pair}");
         let wrong = pair.replace("7878", "7879");

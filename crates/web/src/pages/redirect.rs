@@ -7,8 +7,7 @@ use axum::{
 
 /// Redirects within the app. External targets are replaced with `/`.
 pub(super) fn go(path: &str) -> Response {
-    let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains(['\\', '\t']);
-    let path = if inside { path } else { "/" };
+    let path = inside(path);
     let mut response = StatusCode::SEE_OTHER.into_response();
     let app = HeaderValue::try_from(path).unwrap_or(HeaderValue::from_static("/"));
     response.headers_mut().insert(LOCATION, app);
@@ -22,6 +21,15 @@ pub(super) fn lead(path: &str, script: bool) -> Response {
         *response.status_mut() = StatusCode::NO_CONTENT;
     }
     response
+}
+
+/// The path if it stays inside the app, or else that of the timeline.
+pub(super) fn inside(path: &str) -> &str {
+    let is_inside = path.starts_with('/') && !path.starts_with("//");
+    match is_inside && !path.contains(|one: char| one == '\\' || one.is_ascii_control()) {
+        true => path,
+        false => "/",
+    }
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use askama::Template;
 use axum::{
     body::{Body, to_bytes},
     extract::{Request, State},
-    http::{Method, StatusCode, header::SET_COOKIE, request::Parts},
+    http::{Method, StatusCode, request::Parts},
     middleware::Next,
     response::{IntoResponse as _, Response},
 };
@@ -22,12 +22,13 @@ use zeroize::Zeroizing;
 use super::{
     beginning::{Notice, page},
     connections::forward,
+    enter,
     error::PageError,
     request::{PART_HEADER, broken, go},
 };
 use crate::{
     assets,
-    auth::{Auth, OAUTH_RETURN, Refusal, Session, safe},
+    auth::{Auth, OAUTH_RETURN, Refusal, Session, allow_any_origin, safe},
     i18n::Locale,
 };
 
@@ -52,6 +53,8 @@ struct SignIn {
     is_local: bool,
     /// Whether another site linked here. The browser then holds back its cookie.
     is_linked: bool,
+    /// Whether the browser may have a login at the secret name instead.
+    is_shared: bool,
 }
 
 /// Asks before a code is used up, because QR scanners and messengers fetch links to preview them.
@@ -64,7 +67,8 @@ struct Pair {
 
 pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next) -> Response {
     // A web client asks for consent in a popup, which has to keep its opener.
-    let keeps_opener = matches!(request.uri().path(), CONSENT | "/sign-in");
+    let path = request.uri().path();
+    let keeps_opener = matches!(path, CONSENT | "/sign-in") || path.starts_with(enter::PATH);
     let mut response = authenticate(auth, request, next).await;
     if keeps_opener {
         response.headers_mut().remove("cross-origin-opener-policy");
@@ -76,6 +80,9 @@ async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let session = auth.session(&parts);
     let words = Locale::wanted(&parts.headers);
+    if parts.uri.path() == enter::PROBE && auth.called_rightly(&parts).is_ok() {
+        return allow_any_origin(safe(StatusCode::NO_CONTENT.into_response()));
+    }
     if let Err(refusal) = auth.check(&parts, true) {
         return safe(refuse(refusal, words));
     }
@@ -84,25 +91,24 @@ async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
     let form = || SignIn::new(&auth, &parts, &session);
     let is_open =
         path.starts_with("/assets/") || path == "/manifest.webmanifest" || path == OAUTH_RETURN;
-    safe(if let Some(code) = path.strip_prefix("/enter/") {
-        match auth
-            .enter(code)
-            .filter(|_| session.browser.channel == Channel::Loopback)
-        {
-            Some(cookie) => {
-                let link = parts.uri.query().filter(|query| query.starts_with("link="));
-                (
-                    [(SET_COOKIE, cookie)],
-                    go(&link.map_or("/".to_owned(), |query| format!("/open?{query}"))),
-                )
-                    .into_response()
-            }
-            None => form().locked(),
-        }
+    let admit = |secret: &str, next: &str| enter::admit(&auth, &parts, &session, secret, next);
+    let response = if let Some(code) = path.strip_prefix(enter::PATH) {
+        let is_local = session.browser.channel == Channel::Loopback;
+        let answer = is_local.then(|| enter::answer(&auth, &parts, &session, code));
+        let Some(answer) = answer.flatten() else {
+            return safe(
+                SignIn {
+                    is_shared: false,
+                    ..form()
+                }
+                .locked(),
+            );
+        };
+        answer
     } else if let (Some(code), Some(node)) = (path.strip_prefix("/pair/"), &auth.node) {
-        pair(form(), node, &session, code.to_owned(), is_post).await
+        pair(form(), node, &session, code.to_owned(), is_post, admit).await
     } else if let (true, "/sign-in", Some(node)) = (is_post, path.as_str(), &auth.node) {
-        by_password(form(), node, &session, body).await
+        by_password(form(), node, &session, body, admit).await
     } else if is_open || session.is_valid() {
         parts.extensions.insert(session);
         next.run(Request::from_parts(parts, body)).await
@@ -124,7 +130,8 @@ async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
             ..form()
         }
         .locked()
-    })
+    };
+    safe(response)
 }
 
 async fn pair(
@@ -133,6 +140,7 @@ async fn pair(
     session: &Session,
     code: String,
     confirmed: bool,
+    admit: impl FnOnce(&str, &str) -> Response,
 ) -> Response {
     match node.access().check_pairing(&code, &session.browser) {
         Err(_) if session.is_valid() => go("/"),
@@ -144,7 +152,7 @@ async fn pair(
         Ok(()) => {
             let node = Arc::clone(node);
             let browser = session.browser.clone();
-            form.attempt(session, move || node.access().pair(&code, &browser))
+            form.attempt(admit, move || node.access().pair(&code, &browser))
                 .await
         }
     }
@@ -155,6 +163,7 @@ async fn by_password(
     node: &Arc<Node>,
     session: &Session,
     body: Body,
+    admit: impl FnOnce(&str, &str) -> Response,
 ) -> Response {
     let Ok(Ok(body)) = timeout(FORM_TIMEOUT, to_bytes(body, FORM_BYTES)).await else {
         return form.locked();
@@ -167,7 +176,7 @@ async fn by_password(
     let password = Zeroizing::new(field("password"));
     let node = Arc::clone(node);
     let browser = session.browser.clone();
-    form.attempt(session, move || node.access().sign_in(&password, &browser))
+    form.attempt(admit, move || node.access().sign_in(&password, &browser))
         .await
 }
 
@@ -183,6 +192,7 @@ impl SignIn {
                 .as_deref()
                 .is_some_and(|node| node.access().has_password()),
             is_local: session.browser.channel == Channel::Loopback,
+            is_shared: auth.is_at_shared_name(request),
             is_linked: request
                 .headers
                 .get("sec-fetch-site")
@@ -203,17 +213,15 @@ impl SignIn {
         }
     }
 
-    /// Sets the cookie of the login that `sign_in` creates, or shows the form again.
+    /// Admits the browser with the login that `sign_in` creates, or shows the form again.
     async fn attempt(
         self,
-        session: &Session,
+        admit: impl FnOnce(&str, &str) -> Response,
         sign_in: impl FnOnce() -> Result<String, AccessError> + Send + 'static,
     ) -> Response {
         let permit = SIGN_INS.acquire().await;
         match spawn_blocking(move || (sign_in(), permit).0).await {
-            Ok(Ok(secret)) => {
-                ([(SET_COOKIE, session.cookie(&secret))], go(&self.next)).into_response()
-            }
+            Ok(Ok(secret)) => admit(&secret, &self.next),
             Ok(Err(error)) => self.failed(error),
             Err(error) => broken(&error),
         }
