@@ -40,6 +40,8 @@ pub(crate) fn like_cargo(program: impl AsRef<OsStr>) -> Command {
     let mut cargo = command(program);
     // Tests and benchmarks must not fill the user's keyring.
     cargo.env("OURSPACE_KEYRING", "off");
+    // Otherwise each command would spend a second on the password.
+    cargo.env("OURSPACE_ENCRYPTION", "off");
     let own = std::env::vars_os().map(|(name, _)| name).filter(|name| {
         let name = name.to_string_lossy();
         name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")

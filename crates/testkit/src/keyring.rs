@@ -111,6 +111,7 @@ impl Keyring {
         vec![
             ("DBUS_SESSION_BUS_ADDRESS", self.address()),
             ("OURSPACE_KEYRING", "on".to_owned()),
+            ("OURSPACE_ENCRYPTION", "on".to_owned()),
         ]
     }
 

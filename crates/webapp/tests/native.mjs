@@ -49,6 +49,7 @@ export class Computer {
       OURSPACE_PASSWORD: PASSWORD,
       OURSPACE_LOCAL: "1",
       OURSPACE_KEYRING: "off",
+      OURSPACE_ENCRYPTION: "off",
       SSL_CERT_FILE: "authority.pem",
     },
   };

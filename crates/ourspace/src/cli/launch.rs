@@ -24,11 +24,12 @@ use crate::{cli::context::default_home, failure::Failure};
 const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// The variables that a service inherits, in either letter case. Those in `PATHS` name files.
-const VARIABLES: [&str; 12] = [
+const VARIABLES: [&str; 13] = [
     "OURSPACE_DHT_NODES",
     "OURSPACE_DNS",
     "OURSPACE_DOH",
     "OURSPACE_KEYRING",
+    "OURSPACE_ENCRYPTION",
     "OURSPACE_LOCAL",
     "OURSPACE_TOX_LIBRARY",
     "ALL_PROXY",

@@ -66,6 +66,22 @@ fn encrypted(keyring: &Keyring) -> Shell {
 }
 
 #[test]
+fn a_new_account_is_encrypted_without_a_keyring_too() {
+    let mut shell = Shell::empty();
+    shell.env.push(("OURSPACE_ENCRYPTION", String::new()));
+    assert!(
+        shell
+            .run(&["init", "--yes"])
+            .err
+            .contains("no system keyring")
+    );
+    write_secrets(&shell);
+    assert_eq!(leaks(&shell), "");
+    assert_locked(&shell, "OURSPACE_PASSWORD");
+    assert_opens(&shell, Some(PASSWORD));
+}
+
+#[test]
 fn a_new_account_is_encrypted_and_a_lost_keyring_costs_one_prompt() {
     let keyring = Keyring::start().unwrap();
     let mut node = Node::of(encrypted(&keyring));

@@ -102,6 +102,11 @@ impl Shell {
 
     /// Makes an empty data directory a device of its account.
     pub(crate) fn link(&self, shell: Self) -> Self {
+        self.authorize(&shell);
+        shell
+    }
+
+    pub(crate) fn authorize(&self, shell: &Self) {
         let code = shell.json(&["device", "join"]);
         let added = self.json(&["device", "add", code["code"].as_str().unwrap(), "--yes"]);
         shell
@@ -112,7 +117,6 @@ impl Shell {
                 added["answer"].as_str().unwrap(),
             ])
             .ok();
-        shell
     }
 
     /// The working directory.
@@ -147,6 +151,7 @@ impl Shell {
             .env("OURSPACE_PASSWORD", PASSWORD)
             .env("OURSPACE_LOCAL", "1")
             .env("OURSPACE_KEYRING", "off")
+            .env("OURSPACE_ENCRYPTION", "off")
             .envs(self.env.clone());
         if let Some(host) = &self.host {
             command = host.moved(command.env_remove("OURSPACE_LOCAL"));
@@ -194,13 +199,30 @@ pub(crate) fn browse(script: &str, job: &Value) -> Value {
     browse_on(None, script, job)
 }
 
+/// Moves each sign-in link in a text to the name at which a browser ends up, so that scripts can use its origin.
+fn at_secret_names(text: &str) -> String {
+    let mut parts = text.split("http://127.0.0.1:");
+    let first = parts.next().unwrap().to_owned();
+    parts.fold(first, |all, part| {
+        let path = part.trim_start_matches(|one: char| one.is_ascii_digit());
+        let name = match path.strip_prefix("/enter/").and_then(|code| code.get(..32)) {
+            Some(code) => {
+                let hash = ourspace_protocol::hash::sha256(code.as_bytes());
+                format!("{}.localhost", data_encoding::HEXLOWER.encode(&hash[..8]))
+            }
+            None => "127.0.0.1".to_owned(),
+        };
+        format!("{all}http://{name}:{part}")
+    })
+}
+
 /// The same on a lab host.
 pub(crate) fn browse_on(host: Option<&Host>, script: &str, job: &Value) -> Value {
     let node = peers().join("node22/bin/node");
     let done = host
         .map_or_else(|| Command::new(&node), |host| host.command(&node))
         .args(["--input-type=module", "--eval"])
-        .args([script, "--", &job.to_string()])
+        .args([script, "--", &at_secret_names(&job.to_string())])
         .output()
         .unwrap();
     let wrong = String::from_utf8_lossy(&done.stderr);

@@ -3,12 +3,13 @@
 
 mod convert;
 
-use std::{fs, io, path::Path, sync::mpsc, thread, time::Duration};
+use std::{env, fs, io, path::Path, sync::mpsc, thread, time::Duration};
 
 pub use convert::finish;
 use convert::{failed, header};
 pub use ourspace_platform::keyring::KeyringError;
 use ourspace_platform::{
+    IN_BROWSER,
     at_rest::{Header, Phase, StorageKey},
     keyring,
 };
@@ -23,6 +24,9 @@ use crate::{
     home::{Home, KEYSTORE},
     identity::IdentityError,
 };
+
+/// The environment variable that leaves a new account unencrypted if it is `off`.
+const VARIABLE: &str = "OURSPACE_ENCRYPTION";
 
 /// Whether the database and the key files are encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -182,18 +186,12 @@ pub(crate) fn set_phase(home: &Home, phase: Phase) -> Result<(), StoreError> {
         .map_err(failed(home.path()))
 }
 
-/// Encrypts a new account's data directory before it holds any secret, if the keyring takes the key.
+/// Encrypts a new account's data directory before it holds any secret. Without a keyring, each start takes the password.
 pub(super) fn begin(home: &Home, grant: &SignedGrant, password: &str) -> Result<(), StoreError> {
-    let key = StorageKey::generate().map_err(failed(home.path()))?;
-    let warn = |error: &KeyringError| {
-        if *error != KeyringError::Missing {
-            tracing::warn!(
-                "your data is not encrypted, because {error}; see `ourspace encryption`"
-            );
-        }
-    };
-    if header(home.path())?.is_none() && key.add_to_keyring().inspect_err(warn).is_ok() {
-        key.remember();
+    let is_declined = env::var_os(VARIABLE).is_some_and(|value| value.eq_ignore_ascii_case("off"));
+    if !IN_BROWSER && !is_declined && header(home.path())?.is_none() {
+        let key = StorageKey::generate().map_err(failed(home.path()))?;
+        keep(&key);
         wrap(home, &key, grant, password, Phase::Encrypting)?;
     }
     finish(home)
