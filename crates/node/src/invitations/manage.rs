@@ -9,6 +9,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::Private;
+use ourspace_store::Writer;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -16,6 +17,7 @@ use super::{InvitationError, Result};
 use crate::{
     handle::{Invitations, daemon::Wake, offload::offload},
     identity::device_key_of,
+    messages::contacts,
     messages::{
         ChatError, ChatState,
         groups::{Group, links, manage},
@@ -24,6 +26,7 @@ use crate::{
         friends::{self, FriendError, FriendState, roster, tickets},
         links::{AcceptedLink, ManagedLink},
     },
+    publishing::publish::PublishError,
     reading::read,
 };
 
@@ -117,14 +120,20 @@ impl Invitations<'_> {
                 continue;
             }
             let mut waiting: BTreeMap<Account, (Millis, String)> = BTreeMap::new();
-            let direct = link.applicants.iter().filter(|_| link.terms.approve);
+            let direct = link
+                .applicants
+                .iter()
+                .filter(|_| link.terms.approve || link.needs_confirmation());
             let direct = direct.map(|one| (one.account, one.name.clone(), one.date));
             for (account, name, date) in direct.chain(link.hosted.applicants.clone()) {
                 let is_in = match &group {
                     Some(group) => group.has(account),
                     None => roster::state_of(private, account)? == Some(FriendState::Friends),
                 };
-                let is_decided = link.decisions.contains_key(&account) || users.contains(&account);
+                let is_decided = match link.needs_confirmation() {
+                    true => roster::state_of(private, account)? != Some(FriendState::Incoming),
+                    false => link.decisions.contains_key(&account) || users.contains(&account),
+                };
                 if !is_in && !is_decided && !reader.denies_account(account)? {
                     let known = Some(read::name(&reader, account)?).filter(|one| !one.is_empty());
                     waiting.insert(account, (date, known.unwrap_or(name)));
@@ -299,12 +308,16 @@ impl Invitations<'_> {
         let now = self.0.safe_time();
         let mut link = self.load(id)?;
         if link.group.is_none() && is_approved {
-            if !link.take_use(account) {
+            if !link.needs_confirmation() && !link.take_use(account) {
                 return Err(Denial::UsedUp.into());
             }
             self.0.writable(|node| {
                 friends::manage::add(node.home(), now, &[account], link.history)
             })?;
+        }
+        if link.needs_confirmation() && !is_approved {
+            self.0
+                .writable(|node| friends::manage::remove(node.home(), now, &[account]))?;
         }
         self.write(|home, writer| {
             let private = writer.private();
@@ -326,7 +339,7 @@ impl Invitations<'_> {
                 if link.group.is_none() && is_approved {
                     link.take_use(account);
                 }
-                if link.terms.mirror.is_some() {
+                if link.terms.mirror.is_some() && !link.needs_confirmation() {
                     link.decisions.insert(account, is_approved);
                 }
                 link.hosted.applicants.retain(|one| one.0 != account);
@@ -341,7 +354,13 @@ impl Invitations<'_> {
     /// Answers those who have sent the ticket of a link, and deletes the links that have ended.
     pub(crate) fn answer(self) -> Result<()> {
         let node = self.0;
-        if let Some(friends) = friends::invitations::answer(node.home(), || node.safe_time())? {
+        let admit_to_chat = |writer: &Writer<'_>, account, now| {
+            let added = contacts::add(writer, Peer::Account(account), None, now);
+            Ok(added.map_err(|error| PublishError::refused(error.to_string()))?)
+        };
+        let answered =
+            friends::invitations::answer(node.home(), || node.safe_time(), admit_to_chat);
+        if let Some(friends) = answered? {
             node.friends().changed(Ok(()))?;
             friends
                 .into_iter()

@@ -234,6 +234,12 @@ impl ManagedLink {
         Ok(())
     }
 
+    /// Whether it is a link for several friends, who can chat at once, but each of whom the user has to confirm.
+    /// A forwarded link or a poster must not open friends-only posts.
+    pub(crate) fn needs_confirmation(&self) -> bool {
+        self.group.is_none() && !self.terms.approve && self.terms.limit() > 1
+    }
+
     /// The ID that users see.
     pub(crate) fn short_id(&self) -> String {
         HEXLOWER.encode(&self.terms.id[..4])

@@ -335,6 +335,20 @@ mod slow {
         let [bea, cy, dan] = ["Bea", "Cy", "Dan"].map(person);
         for node in [&bea, &cy] {
             open(node, "accept", &new["url"]);
+            until("the request", || {
+                links(&ada)[0]["requests"][0]["account"] == node.account
+            });
+            // Chat starts at once, but friends-only posts wait for the confirmation.
+            send(node, &ada.account, "Hello");
+            until("the message", || {
+                conversation(&ada, &node.account, "text") == ["Hello"]
+            });
+            send(&ada, &node.account, "Welcome");
+            until("the reply", || {
+                conversation(node, &ada.account, "text").len() == 2
+            });
+            assert_eq!(node.texts(&ada.account), [""; 0]);
+            ada.shell.run(&["invite", "approve", &node.account]).ok();
             until("the earlier post", || {
                 node.texts(&ada.account) == ["earlier"]
             });

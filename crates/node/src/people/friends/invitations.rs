@@ -6,7 +6,7 @@ use ourspace_e2ee::{
     request::Request,
 };
 use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};
-use ourspace_store::PrivateNotice;
+use ourspace_store::{PrivateNotice, Writer};
 
 use super::{
     FriendError,
@@ -16,10 +16,11 @@ use super::{
 };
 use crate::{home::Home, identity::successors, people::links::ManagedLink, publishing::mailbox};
 
-/// Accepts or refuses the queued tickets. Returns the new friends; `None` if nothing was queued.
+/// Accepts or refuses the queued tickets. Returns the new friends and contacts; `None` if nothing was queued.
 pub(crate) fn answer(
     home: &Home,
     now: impl FnOnce() -> Millis,
+    admit_to_chat: impl Fn(&Writer<'_>, Account, Millis) -> Result<(), FriendError>,
 ) -> Result<Option<Vec<Account>>, FriendError> {
     if home
         .store()
@@ -45,7 +46,10 @@ pub(crate) fn answer(
             {
                 continue;
             }
-            if claim.is_valid && private.added_friends()?.len() < MAX_FRIENDS {
+            if claim.is_valid && claim.needs_confirmation {
+                admit_to_chat(session.writer, account, now)?;
+                added.push(account);
+            } else if claim.is_valid && private.added_friends()?.len() < MAX_FRIENDS {
                 manage::add_in(session, &[account], claim.history)?;
                 let reason = "friend_accept".to_owned();
                 private.put_notice(

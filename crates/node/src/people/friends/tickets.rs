@@ -33,6 +33,9 @@ pub(super) struct Claim {
     /// Whether the new friend may read earlier posts.
     #[serde(default)]
     pub(super) history: bool,
+    /// Whether it only opens a chat, and leaves the request to the user.
+    #[serde(default)]
+    pub(super) needs_confirmation: bool,
     /// The version of the friendship when the ticket arrived. A later decision by the user prevails.
     pub(super) version: Option<Millis>,
 }
@@ -82,7 +85,7 @@ fn is_in_time(ticket: Ticket, now: Millis) -> bool {
     now <= ticket.expires() + LIFETIME
 }
 
-/// Queues the answer to one of the user's own tickets, and returns whether it makes a friend.
+/// Queues the answer to one of the user's own tickets, and returns whether it is valid.
 pub(super) fn claim(
     writer: &Writer<'_>,
     account: Account,
@@ -108,6 +111,14 @@ pub(super) fn claim(
         && link
             .as_mut()
             .is_some_and(|link| link.revoked.is_none() && link.take_use(account));
+    if let Some(link) = link
+        .as_mut()
+        .filter(|link| is_valid && link.needs_confirmation())
+    {
+        link.applicants.retain(|one| one.account != account);
+        link.applicants.extend(applicant.clone());
+        applicant.into_iter().for_each(|one| link.answer(one, None));
+    }
     let accepted = link.as_ref().map_or(0, |link| link.friends.len());
     if !is_valid && senders.len() >= accepted + MAX_ANSWERS {
         return Ok(false);
@@ -128,6 +139,7 @@ pub(super) fn claim(
                 account,
                 ticket,
                 is_valid,
+                needs_confirmation: link.as_ref().is_some_and(ManagedLink::needs_confirmation),
                 history: link.is_some_and(|link| link.history),
                 version,
             },
