@@ -19,6 +19,7 @@ use crate::{
         device_trust::{self, DeviceApproval, OwnDevices},
         grant_of,
         orphaned_posts::left_out,
+        provenance::Progress,
         recover, successors,
         vault::{self, VaultState},
     },
@@ -89,6 +90,8 @@ pub enum AccountProblem {
     ContactMoved,
     /// A revocation has removed posts from the feed, which are saved in a folder.
     OrphanedPosts,
+    /// Posts of the account that this one continues wait for review.
+    UnreviewedImport,
     /// A post, a change or a ban waits until this device has heard from a source, or could not be sent.
     WaitingPosts,
     /// Messages for the device that a restore has replaced arrive when their senders are next online.
@@ -226,6 +229,10 @@ fn of_moves(reader: &Reader<'_>, grant: &Grant) -> Result<Vec<AccountProblem>, I
     Ok(applying([
         (AccountProblem::EarlierSuccessor, has_earlier),
         (AccountProblem::UnprovenRecovery, is_unproven(reader)?),
+        (
+            AccountProblem::UnreviewedImport,
+            Progress::load(reader)?.held > 0,
+        ),
         (AccountProblem::Moved, has_moved),
         (
             AccountProblem::ContactMoved,

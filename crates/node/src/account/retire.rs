@@ -6,14 +6,17 @@ use std::{
 };
 
 use ourspace_platform::fs::{rename_locked, save, sync_dir};
-use ourspace_protocol::{succession::SignedSuccession, time::Millis};
+use ourspace_protocol::{account::Account, succession::SignedSuccession, time::Millis};
 
 use crate::{
     home::{
         Home, HomeError,
         running::{Running, RunningError},
     },
-    identity::recover::{self, RecoverError},
+    identity::{
+        provenance::{self, Progress},
+        recover::{self, RecoverError},
+    },
 };
 
 /// The file with which a running node asks for the move, which happens when it has stopped.
@@ -38,17 +41,33 @@ pub enum RetireError {
 
 /// Where [`retire`] moves a data directory: beside it, under a name with the account's address.
 pub fn destination(home: &Home) -> Result<PathBuf, RetireError> {
-    let path = std::path::absolute(home.path())?;
+    let mut all = destinations(home.path(), home.account()?)?;
+    Ok(all.find(|path| !path.exists()).unwrap_or_default())
+}
+
+fn destinations(home: &Path, account: Account) -> io::Result<impl Iterator<Item = PathBuf>> {
+    let path = std::path::absolute(home)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let name = format!("{name}-{:.10}", home.account()?.to_string());
-    let mut free = path.with_file_name(&name);
-    for number in 2.. {
-        if !free.exists() {
-            break;
+    let name = format!("{name}-{:.10}", account.to_string());
+    Ok((1..).map(move |number| match number {
+        1 => path.with_file_name(&name),
+        _ => path.with_file_name(format!("{name}-{number}")),
+    }))
+}
+
+/// Stores a successor's statement, and what the old account's retired data directory has signed, if there is one.
+pub fn continue_in(home: &Home, statement: &SignedSuccession) -> Result<(), HomeError> {
+    let old = statement.succession.account;
+    let retired = destinations(home.path(), old).into_iter().flatten();
+    if let Some(path) = retired.take_while(|path| path.exists()).last() {
+        match Home::open_reader(&path).and_then(|old| provenance::signed_by(&old)) {
+            Ok(signed) => Progress::update(home, |progress| progress.signed = signed)?,
+            Err(error) => {
+                tracing::warn!(%error, "could not read the old data directory, so its posts may need your review")
+            }
         }
-        free.set_file_name(format!("{name}-{number}"));
     }
-    Ok(free)
+    Ok(recover::keep(home, statement)?)
 }
 
 /// Checks that a statement is signed by the successor of a data directory's account.

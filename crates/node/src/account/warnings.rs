@@ -185,6 +185,9 @@ fn with_details(
                 )
             })
         }
+        AccountProblem::UnreviewedImport => vec![
+            "some of your old account's posts or follows could be a thief's; see `ourspace moves review`".to_owned(),
+        ],
         AccountProblem::WaitingMessages => {
             let names = waiting::senders(home, own, now)?.into_iter();
             Vec::from_iter(names.map(|name| {

@@ -16,7 +16,7 @@ use crate::{
         guardians::{self, GuardianError, Guardians, Release},
         moves::{
             self, MoveError, MoveView,
-            inherit::{self, Inherited},
+            inherit::{self, Inherited, Review, Unreviewed},
         },
         redate,
         repair::{self, RepairError, Repaired},
@@ -44,11 +44,20 @@ impl Recovery<'_> {
         Ok(())
     }
 
+    /// What of the old account's feed waits for review, up to a time as for an import.
+    pub fn unreviewed(self, until: Option<Millis>) -> Result<Vec<Unreviewed>, MoveError> {
+        inherit::unreviewed(self.0.home(), self.0.now(), until)
+    }
+
     /// Republishes what the account that this one continues wrote until a time, by default until the
-    /// recovery or the first sign of a thief. The daemon does that by itself.
-    pub fn import_old_account(self, until: Option<Millis>) -> Result<Inherited, MoveError> {
+    /// recovery or the first sign of a thief. The daemon does that by itself, for all that needs no `review`.
+    pub fn import_old_account(
+        self,
+        until: Option<Millis>,
+        review: Review,
+    ) -> Result<Inherited, MoveError> {
         self.0
-            .notified(inherit::import(self.0.home(), self.0.now(), until))
+            .notified(inherit::import(self.0.home(), self.0.now(), until, review))
     }
 
     /// Confirms the moves whose successors are among these accounts.

@@ -10,10 +10,13 @@ use ourspace_protocol::feed::{
     model::{Follows, Item, Profile, Tombstone},
     set::{Changes, merge_follows, merge_profiles},
 };
-use rusqlite::params;
+use rusqlite::{Connection, params};
 use serde::{Deserialize, Serialize};
 
-use crate::{db::writer::Writer, error::StoreError};
+use crate::{
+    db::{reader::Reader, writer::Writer},
+    error::StoreError,
+};
 
 /// Maximum log length. Only the tail of a larger import is retained.
 const MAX_LOG_LEN: u32 = 4096;
@@ -95,24 +98,36 @@ impl Writer<'_> {
     /// # Errors
     /// [`StoreError::Damaged`] if the log cannot be parsed.
     pub fn authored(&self) -> Result<Changes, StoreError> {
-        let mut find = self
-            .conn
-            .prepare_cached("SELECT body FROM authored ORDER BY number")?;
-        let mut rows = find.query([])?;
-        let mut all = Changes::default();
-        while let Some(row) = rows.next()? {
-            let body = row.get_ref(0)?.as_str().unwrap_or_default();
-            let part: Part = serde_json::from_str(body).map_err(|error| damaged(&error))?;
-            all.items.extend(part.items);
-            all.tombstones.extend(part.tombstones);
-            all.profile = match (all.profile.take(), part.profile) {
-                (Some(before), Some(after)) => Some(merge_profiles(before, after)),
-                (one, other) => one.or(other),
-            };
-            all.follows = merge_follows(mem::take(&mut all.follows), part.follows);
-        }
-        Ok(all)
+        authored(self.conn)
     }
+}
+
+impl Reader<'_> {
+    /// See [`Writer::authored`].
+    ///
+    /// # Errors
+    /// [`StoreError::Damaged`] if the log cannot be parsed.
+    pub fn authored(&self) -> Result<Changes, StoreError> {
+        authored(self.conn()?)
+    }
+}
+
+fn authored(conn: &Connection) -> Result<Changes, StoreError> {
+    let mut find = conn.prepare_cached("SELECT body FROM authored ORDER BY number")?;
+    let mut rows = find.query([])?;
+    let mut all = Changes::default();
+    while let Some(row) = rows.next()? {
+        let body = row.get_ref(0)?.as_str().unwrap_or_default();
+        let part: Part = serde_json::from_str(body).map_err(|error| damaged(&error))?;
+        all.items.extend(part.items);
+        all.tombstones.extend(part.tombstones);
+        all.profile = match (all.profile.take(), part.profile) {
+            (Some(before), Some(after)) => Some(merge_profiles(before, after)),
+            (one, other) => one.or(other),
+        };
+        all.follows = merge_follows(mem::take(&mut all.follows), part.follows);
+    }
+    Ok(all)
 }
 
 fn damaged(error: &serde_json::Error) -> StoreError {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use ourspace_node::{
     account::devices,
     publishing::import::parse_date,
-    recovery::{backup::ScheduleOptions, repair::Repaired},
+    recovery::{backup::ScheduleOptions, moves::Review, repair::Repaired},
 };
 use ourspace_protocol::account::Account;
 use ourspace_wallet::Mnemonic;
@@ -62,6 +62,20 @@ pub(super) const ROUTES: &[Route] = &[
             import,
         ),
         "move_import",
+    ),
+    route(
+        "GET",
+        "/moves-import",
+        "List what a thief could have added to your old account, which waits for your review.",
+        Some("moves-review"),
+        |call| {
+            Answer::of(
+                &node(call)?
+                    .recovery()
+                    .unreviewed(None)
+                    .map_err(Problem::refused)?,
+            )
+        },
     ),
     taking(
         route(
@@ -183,6 +197,8 @@ pub(super) struct Import {
     /// Import what was written up to this time.
     #[schemars(extend("format" = "date-time"))]
     until: Option<String>,
+    /// Your decisions about the entries that wait for review.
+    review: Review,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -276,13 +292,13 @@ fn unreadable(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn import(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
-    let Import { until } = call.sent()?;
+    let Import { until, review } = call.sent()?;
     let until = until
         .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
     Answer::of(
         &node
             .recovery()
-            .import_old_account(until.transpose()?)
+            .import_old_account(until.transpose()?, review)
             .map_err(Problem::refused)?,
     )
 }

@@ -184,6 +184,8 @@ const SHARED: &[Entry] = schemas! {
     "moves" as Moves: Vec<moves::MoveView>;
     /// Output of `ourspace moves import --json`. What was imported from your old account.
     "moves-import" as MovesImport: moves::Inherited;
+    /// Output of `ourspace moves review --json`. What a thief could have added to your old account.
+    "moves-review" as MovesReview: Vec<moves::Unreviewed>;
     /// Output of `ourspace name check --json`. A name, its account, and what each source says.
     /// `name claim` prints the same; `name remove` prints only `name`.
     "name" as NameCheck: names::NameCheck;

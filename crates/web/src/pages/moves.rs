@@ -1,9 +1,11 @@
 //! The page of accounts that have moved to a successor.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
-use axum::Form;
-use ourspace_node::recovery::moves::{MoveError, MoveState, MoveView};
-use ourspace_protocol::account::Account;
+use axum::{Form, extract::Query};
+use ourspace_node::recovery::moves::{MoveError, MoveState, MoveView, Review, Unreviewed};
+use ourspace_protocol::{account::Account, time::Millis};
 use serde::Deserialize;
 
 use super::{
@@ -17,6 +19,14 @@ use crate::view::Person;
 struct Page {
     shell: Shell,
     moves: Vec<(Person, MoveView)>,
+    /// What a thief could have added to the user's old account, up to a time that the user has chosen.
+    unreviewed: Vec<Unreviewed>,
+    until: Option<Millis>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Cutoff {
+    until: Option<Millis>,
 }
 
 impl From<MoveError> for PageError {
@@ -32,7 +42,11 @@ impl From<MoveError> for PageError {
     }
 }
 
-pub(super) fn page(request: &PageRequest) -> PageResult {
+pub(super) fn page(request: &PageRequest, Query(Cutoff { until }): Query<Cutoff>) -> PageResult {
+    let unreviewed = match request.node().recovery().unreviewed(until) {
+        Err(MoveError::NotRecovered | MoveError::NoFeed(_)) => Vec::new(),
+        all => all?,
+    };
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let mut moves = Vec::new();
@@ -42,6 +56,8 @@ pub(super) fn page(request: &PageRequest) -> PageResult {
     html(&Page {
         shell: request.shell(&view, "alerts", request.words.t("moves"))?,
         moves,
+        unreviewed,
+        until,
     })
 }
 
@@ -71,9 +87,41 @@ pub(super) fn decide(request: &PageRequest, Form(sent): Form<Decision>) -> PageR
             let until = sent.until.and_then(|day| {
                 ourspace_node::publishing::import::parse_date(&format!("{day}T23:59:59Z"))
             });
-            node.recovery().import_old_account(until)?;
+            let review = Review::default();
+            let added = node.recovery().import_old_account(until, review)?;
+            if let Some(until) = until.filter(|_| added.held > 0) {
+                return Ok(go(&format!("/moves?until={until}")));
+            }
         }
         _ => return Err(PageError::absent()),
     }
+    Ok(go("/moves"))
+}
+
+/// Imports the checked entries of the review, and rejects the others that it showed.
+pub(super) fn review(
+    request: &PageRequest,
+    Form(fields): Form<Vec<(String, String)>>,
+) -> PageResult {
+    let values = |name: &'static str| {
+        fields
+            .iter()
+            .filter(move |(key, _)| key == name)
+            .map(|(_, value)| value)
+    };
+    let ids = |name| {
+        BTreeSet::from_iter(
+            values(name)
+                .flat_map(|ids| ids.split(' '))
+                .filter_map(|id| id.parse().ok()),
+        )
+    };
+    let accept = ids("accept");
+    let reject = &ids("shown") - &accept;
+    let until = values("until").find_map(|time| time.parse().ok());
+    request
+        .node()
+        .recovery()
+        .import_old_account(until, Review { accept, reject })?;
     Ok(go("/moves"))
 }

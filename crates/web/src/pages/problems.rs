@@ -63,6 +63,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::SignedAhead => ("problem-signed-ahead", "/settings/recovery"),
         AccountProblem::Moved => ("problem-moved", "/moves"),
         AccountProblem::ContactMoved => ("problem-contact-moved", "/moves"),
+        AccountProblem::UnreviewedImport => ("problem-unreviewed", "/moves"),
         AccountProblem::OrphanedPosts => ("problem-orphaned-posts", "/devices"),
     })
 }

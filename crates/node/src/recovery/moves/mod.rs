@@ -26,7 +26,7 @@ use crate::{
     reading::read::{self, ReadError},
     sync::follows::{self, FollowError},
 };
-pub use inherit::Inherited;
+pub use inherit::{Inherited, Review, Unreviewed};
 
 const APPLIED: &str = "succession.applied/";
 

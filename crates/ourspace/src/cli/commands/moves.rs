@@ -3,11 +3,14 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::recovery::moves::{MoveState, MoveView};
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_node::recovery::moves::{MoveState, MoveView, Review, Unreviewed};
+use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 
 use super::Outcome;
-use crate::cli::{context::Context, format::harmless, parse, person::Person};
+use crate::{
+    cli::{context::Context, format::harmless, parse, person::Person},
+    failure::Failure,
+};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -43,12 +46,27 @@ enum Action {
     Trust(Old),
     /// After `recover`, import more of your old account's posts and follows
     #[command(after_help = "\
-Your node imports them by itself, up to the recovery or the first sign of a thief.
+Your node imports by itself what your devices are known to have signed. See the rest with
+`ourspace moves review`.
 
 Examples:
-  ourspace moves import --until 2026-05-01")]
+  ourspace moves import --until 2026-05-01
+  ourspace moves import --reviewed")]
     Import {
         /// Import what was written before this date
+        #[arg(long, value_name = "DATE", value_parser = parse::date)]
+        until: Option<Millis>,
+        /// Also import what `moves review` lists
+        #[arg(long)]
+        reviewed: bool,
+        /// Leave out this entry of that list (repeatable)
+        #[arg(long, value_name = "ID", requires = "reviewed")]
+        except: Vec<ItemId>,
+    },
+    /// After `recover`, list what a thief could have added to your old account
+    #[command(after_help = "Examples:\n  ourspace moves review")]
+    Review {
+        /// List what was written before this date [default: the recovery]
         #[arg(long, value_name = "DATE", value_parser = parse::date)]
         until: Option<Millis>,
     },
@@ -82,18 +100,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 ),
             })
         }
-        Some(Action::Import { until }) => {
-            let added = context
-                .signing_node()?
-                .recovery()
-                .import_old_account(*until)?;
-            let text = format!(
-                "posts imported: {}\nfollows imported: {}\nlater posts left out: {}",
-                added.posts, added.follows, added.skipped
-            );
-            context.output.done(&added, &text)?;
-            return Ok(ExitCode::SUCCESS);
-        }
+        Some(Action::Import {
+            until,
+            reviewed,
+            except,
+        }) => return import(*until, *reviewed, except, context),
+        Some(Action::Review { until }) => return review(*until, context),
     };
     let node = context.read_only_node()?;
     let moves = node.snapshot()?.moves()?;
@@ -107,6 +119,56 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             .output
             .answer(&moves, "none of the accounts you follow has moved")?,
         None => context.output.answer(&moves, lines.join("\n\n"))?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn import(
+    until: Option<Millis>,
+    is_reviewed: bool,
+    except: &[ItemId],
+    context: &Context,
+) -> Outcome {
+    let node = context.signing_node()?;
+    let mut review = Review::default();
+    if is_reviewed {
+        review
+            .accept
+            .extend(node.recovery().unreviewed(until)?.iter().map(|one| one.id));
+        review.reject.extend(except);
+    }
+    if let Some(id) = review.reject.iter().find(|id| !review.accept.remove(id)) {
+        return Err(Failure::refused(format!(
+            "{id} is not in `ourspace moves review`"
+        )));
+    }
+    let added = node.recovery().import_old_account(until, review)?;
+    let text = format!(
+        "posts imported: {}\nfollows imported: {}\nlater posts left out: {}\nwaiting for review: {}",
+        added.posts, added.follows, added.skipped, added.held
+    );
+    context.output.done(&added, &text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn review(until: Option<Millis>, context: &Context) -> Outcome {
+    let all = context.read_only_node()?.recovery().unreviewed(until)?;
+    let line = |one: &Unreviewed| {
+        format!(
+            "{}  {}  {}\n  {}",
+            one.id,
+            one.kind,
+            one.date,
+            harmless(&one.text)
+        )
+    };
+    let text = match all.is_empty() {
+        true => "nothing waits for review".to_owned(),
+        false => Vec::from_iter(all.iter().map(line)).join("\n"),
+    };
+    context.output.answer(&all, text)?;
+    if !all.is_empty() {
+        context.output.say("Import these with `ourspace moves import --reviewed`, and add --except ID for each that is not yours.");
     }
     Ok(ExitCode::SUCCESS)
 }
