@@ -40,7 +40,7 @@ fn eth_account_derives_the_same_account_from_a_phrase() {
                 Length::TwentyFour
             }
         })
-        .map(|length| Mnemonic::generate(length).unwrap())
+        .map(|length| Mnemonic::generate(length, false).unwrap())
         .collect();
     let phrases: Vec<String> = lists.iter().map(|list| list.phrase().to_string()).collect();
     let answer = python(

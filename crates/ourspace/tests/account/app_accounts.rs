@@ -143,6 +143,7 @@ fn account_is_restored_from_uploaded_files() {
     let key = std::fs::read(first.shell.home().join("keys/account.json")).unwrap();
     let fields = [
         ("file", &key[..]),
+        ("tor_only", b"0"),
         ("password", support::PASSWORD.as_bytes()),
     ];
     assert_eq!(other.upload("/return/key", &fields).status, 303);

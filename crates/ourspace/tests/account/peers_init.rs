@@ -72,7 +72,7 @@ fn personal(text: &Value) -> String {
 fn external_wallets_sign_initial_and_later_grants() {
     for text in [false, true] {
         let shell = Shell::empty();
-        let init = ["init", "--yes", "--wallet", ADDRESS];
+        let init = ["init", "--yes", "--not-tor-only", "--wallet", ADDRESS];
         let output = shell.json(&init);
         assert_eq!(output["complete"], false);
         assert_eq!(output["successor_words"].as_array().unwrap().len(), 12);
@@ -124,6 +124,7 @@ fn eth_account_keystore_is_imported() {
             "init",
             "--yes",
             "--json",
+            "--not-tor-only",
             "--import-keystore",
             "keystore",
             "--keystore-password-file",

@@ -88,7 +88,10 @@ fn character_references_are_read_as_they_were_meant() {
 fn two_phrases_that_are_also_one_get_a_warning() {
     let halves = "labor sweet shrug segment oak hazard share include tiny dry estate never\n\
         autumn pair clay benefit brass luxury train race surface poverty game card";
-    let done = Shell::empty().run_with(&["init", "--yes", "--mnemonic", "-"], halves);
+    let done = Shell::empty().run_with(
+        &["init", "--yes", "--not-tor-only", "--mnemonic", "-"],
+        halves,
+    );
     assert!(
         done.code == 0 && done.err.contains("on one line"),
         "{}",
@@ -211,7 +214,14 @@ fn keys_are_accepted_as_they_were_printed_or_saved() {
     let numbered: Vec<String> = numbered.collect();
     let lines: Vec<String> = numbered.chunks(4).map(<[String]>::concat).collect();
     let second = Shell::empty();
-    let init = ["init", "--yes", "--json", "--mnemonic", "-"];
+    let init = [
+        "init",
+        "--yes",
+        "--json",
+        "--not-tor-only",
+        "--mnemonic",
+        "-",
+    ];
     assert_eq!(
         second.run_with(&init, &lines.join("\r\n")).json()["account"],
         account
@@ -224,7 +234,13 @@ fn keys_are_accepted_as_they_were_printed_or_saved() {
         format!("\u{feff}{keystore}\r\n"),
     )
     .unwrap();
-    let made = third.json(&["init", "--yes", "--import-keystore", "key.json"]);
+    let made = third.json(&[
+        "init",
+        "--yes",
+        "--not-tor-only",
+        "--import-keystore",
+        "key.json",
+    ]);
     assert_eq!(made["account"], account);
 
     let code = format!("ethereum:{}@0x1", account.as_str().unwrap());

@@ -22,7 +22,10 @@ fn refused(shell: &Shell, done: &Done, code: i32, part: &str) {
 fn recovery_and_successor_phrases_must_differ() {
     let shell = Shell::empty();
     let both = format!("{LIST}\n{LIST}\n");
-    let done = shell.run_with(&["init", "--yes", "--mnemonic", "-"], &both);
+    let done = shell.run_with(
+        &["init", "--yes", "--not-tor-only", "--mnemonic", "-"],
+        &both,
+    );
     refused(&shell, &done, 1, "use a different one");
     let recover = ["recover", "--yes", "--account", ACCOUNT, "--mnemonic", "-"];
     let done = shell.run_with(&recover, LIST);
@@ -70,7 +73,7 @@ fn help_has_examples_and_no_stray_markup() {
 #[test]
 fn rejected_commands_create_no_data_directory() {
     let shell = Shell::empty();
-    let init = ["init", "--yes", "--mnemonic", "-"];
+    let init = ["init", "--yes", "--not-tor-only", "--mnemonic", "-"];
     refused(&shell, &shell.run_with(&init, "legal winner"), 1, "2 words");
     refused(&shell, &shell.run_with(&init, ""), 2, "no recovery phrase");
     refused(&shell, &with_bytes(&shell, &init), 1, "not valid UTF-8");
@@ -80,13 +83,31 @@ fn rejected_commands_create_no_data_directory() {
     let spoken = ["recover", "--account", OTHER, "legal", "winner"];
     refused(&shell, &shell.run(&spoken), 2, "treat it as compromised");
     fs::write(shell.folder().join("key.json"), "{}").unwrap();
-    let import = ["init", "--yes", "--import-keystore", "key.json"];
+    let import = [
+        "init",
+        "--yes",
+        "--not-tor-only",
+        "--import-keystore",
+        "key.json",
+    ];
     refused(&shell, &shell.run(&import), 1, "key.json");
-    let import = ["init", "--yes", "--import-keystore", "none.json"];
+    let import = [
+        "init",
+        "--yes",
+        "--not-tor-only",
+        "--import-keystore",
+        "none.json",
+    ];
     refused(&shell, &shell.run(&import), 1, "none.json");
     let sealed = Shell::new();
     let key = sealed.home().join("keys/account.json");
-    let import = ["init", "--yes", "--import-keystore", key.to_str().unwrap()];
+    let import = [
+        "init",
+        "--yes",
+        "--not-tor-only",
+        "--import-keystore",
+        key.to_str().unwrap(),
+    ];
     let mut wrong = shell.command(&import);
     let wrong = Done::of(&wrong.env("OURSPACE_PASSWORD", "another").output().unwrap());
     refused(&shell, &wrong, 1, "account.json");
@@ -137,7 +158,7 @@ fn directory_with_unrelated_files_is_not_initialized() {
     fs::write(&novel, "Once").unwrap();
     let commands: [&[&str]; 4] = [
         &["init", "--yes"],
-        &["init", "--yes", "--wallet", OTHER],
+        &["init", "--yes", "--not-tor-only", "--wallet", OTHER],
         &["device", "join"],
         &["recover", "--yes", "--account", OTHER, "--mnemonic", "-"],
     ];
@@ -199,7 +220,7 @@ fn wallet_init_prints_only_typed_data_to_stdout() {
     let shell = Shell::empty();
     let unasked = shell.run(&["init", "--wallet", OTHER]);
     refused(&shell, &unasked, 2, "--yes");
-    let output = shell.run(&["init", "--yes", "--wallet", OTHER]);
+    let output = shell.run(&["init", "--yes", "--not-tor-only", "--wallet", OTHER]);
     let typed: Value = serde_json::from_str(output.ok()).unwrap();
     assert_eq!(typed["primaryType"], "DeviceKey");
     assert!(
@@ -212,7 +233,7 @@ fn wallet_init_prints_only_typed_data_to_stdout() {
         .lines()
         .find(|line| line.split(' ').count() == 12);
     assert!(words.is_some(), "{}", output.err);
-    let again = shell.run(&["init", "--yes", "--wallet", OTHER]);
+    let again = shell.run(&["init", "--yes", "--not-tor-only", "--wallet", OTHER]);
     assert_eq!(again.ok(), output.out);
 }
 

@@ -103,7 +103,7 @@ fn lost_database_is_not_replaced_with_empty_feed() {
         let commands = [
             &["whoami"][..],
             &["init", "--yes"],
-            &["init", "--yes", "--wallet", OTHER],
+            &["init", "--yes", "--not-tor-only", "--wallet", OTHER],
             &joins,
             &["post", "x"],
             &["verify"],
@@ -233,7 +233,9 @@ fn timeline_shows_reply_and_repost_targets() {
 #[test]
 fn pending_setup_errors_show_next_step() {
     let shell = Shell::empty();
-    shell.run(&["init", "--yes", "--wallet", OTHER]).ok();
+    shell
+        .run(&["init", "--yes", "--not-tor-only", "--wallet", OTHER])
+        .ok();
     for command in [&["whoami"][..], &["post", "x"], &["status"]] {
         let done = shell.run(command);
         let err = done.refused(1);
@@ -255,6 +257,7 @@ fn byte_order_mark_is_stripped_from_input() {
     let init = [
         "init",
         "--yes",
+        "--not-tor-only",
         "--mnemonic",
         "-",
         "--password-file",

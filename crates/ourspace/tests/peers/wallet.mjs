@@ -74,6 +74,7 @@ await page.addInitScript(() => {
 const choose = async () => {
   await page.goto(new URL('/wallet', job.app).href)
   await page.fill('[name=name]', 'Ada')
+  await page.check('[name=tor_only][value="0"]')
   await page.getByText('Test Wallet').click()
   await page.waitForSelector('[data-sign]')
   await page.check('[type=checkbox]')

@@ -254,7 +254,17 @@ fn errors_never_print_secrets() {
         hear(shell.run_with(&base, "legal winner"), 1, "2 words");
         hear(shell.run_with(&base, ""), 2, "no recovery phrase");
     }
-    let made = shell.run_with(&["init", "--yes", "--json", "--mnemonic", "-"], list);
+    let made = shell.run_with(
+        &[
+            "init",
+            "--yes",
+            "--json",
+            "--not-tor-only",
+            "--mnemonic",
+            "-",
+        ],
+        list,
+    );
     assert_eq!(
         made.json()["account"],
         "0x58A57ed9d8d624cBD12e2C467D34787555bB1b25"

@@ -133,7 +133,7 @@ impl Newcomer {
 
 /// Whether a form's Tor-only box is ticked. A form that is shown again must keep it.
 pub(super) fn wants_tor_only(form: &Form) -> bool {
-    !form.text("tor_only").is_empty()
+    form.text("tor_only") == "1"
 }
 
 /// Marks the account as restored, since its earlier posts may still arrive.
@@ -228,7 +228,7 @@ impl Beginning {
         }
         if let Some((statement, until)) = &person.continues {
             until.map_or(Ok(()), |until| recover::set_cutoff(&home, until))?;
-            recover::keep(&home, statement)?;
+            account::retire::continue_in(&home, statement)?;
         }
         if let Some(unwritten) = unwritten {
             phrases::keep(&home, key, unwritten).map_err(HomeError::from)?;

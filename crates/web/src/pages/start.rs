@@ -171,8 +171,8 @@ async fn make_words(
 }
 
 fn generate(person: Newcomer, password: Zeroizing<String>) -> Result<Draft, MnemonicError> {
-    let own = Mnemonic::generate(Length::default())?;
-    let successor = Mnemonic::generate(Length::default())?;
+    let own = Mnemonic::generate(Length::default(), person.tor_only)?;
+    let successor = Mnemonic::generate(Length::default(), person.tor_only)?;
     Ok(Draft {
         person,
         password,

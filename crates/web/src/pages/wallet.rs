@@ -21,7 +21,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    beginning::{Beginning, Newcomer, PendingSetup, error_text, page, refused, wants_tor_only},
+    beginning::{Beginning, Newcomer, PendingSetup, error_text, page, refused},
+    returning::Returning,
     upload::Form,
 };
 use crate::{assets, i18n::Locale};
@@ -33,7 +34,7 @@ struct Connect {
     assets: String,
     error: Option<String>,
     name: String,
-    tor_only: bool,
+    returning: Returning,
 }
 
 impl Connect {
@@ -43,7 +44,7 @@ impl Connect {
             assets: assets::folder(),
             error,
             name,
-            tor_only: false,
+            returning: Returning::default(),
         }
     }
 }
@@ -71,7 +72,10 @@ pub(super) async fn connect(
     headers: HeaderMap,
 ) -> Response {
     page(&Connect {
-        tor_only: beginning.chose_tor_only(),
+        returning: Returning {
+            tor_only: beginning.chose_tor_only().then_some(true),
+            ..Returning::default()
+        },
         ..Connect::new(&headers, None, String::new())
     })
 }
@@ -84,10 +88,10 @@ pub(super) async fn choose(
 ) -> Response {
     let words = Locale::wanted(&headers);
     let form = beginning.read(body).await;
-    let tor_only = form.as_ref().is_ok_and(wants_tor_only);
+    let returning = form.as_ref().map(Returning::of).unwrap_or_default();
     let wrong = |why, name| {
         refused(&Connect {
-            tor_only,
+            returning,
             ..Connect::new(&headers, Some(why), name)
         })
     };
@@ -123,7 +127,10 @@ fn draft(
 ) -> Result<(PendingSetup, Vec<&'static str>), String> {
     let named = form.text("account");
     let wallet: Account = named.parse().map_err(|_| named.to_owned())?;
-    let list = Mnemonic::generate(Length::default()).map_err(|error| error.to_string())?;
+    let tor_only = Returning::of(&form).mode(None);
+    let tor_only = tor_only.map_err(|error| error_text(error, words))?;
+    let list =
+        Mnemonic::generate(Length::default(), tor_only).map_err(|error| error.to_string())?;
     let key = list.account_key().map_err(|error| error.to_string())?;
     let successor = Successor::of(&key);
     let person = Newcomer::of(&mut form).map_err(|error| error_text(error, words))?;

@@ -50,8 +50,8 @@ It also writes a succession statement: public proof that the new account continu
 Funds and other on-chain assets at the old address are not recovered.";
 
 const NEXT: &str = "\
-Start your node (`ourspace`), so that your followers move and your posts come back. After a theft,
-check your profile and posts for what the thief added. If you have recovered with this phrase
+Start your node (`ourspace`), so that your followers move and your posts come back. What a thief
+could have added waits in `ourspace moves review`. If you have recovered with this phrase
 before, keep the successor phrase from then too: only the first that followers saw counts.";
 
 const FROM_CODES: &str = "\
@@ -88,9 +88,8 @@ pub(crate) struct Arguments {
     /// If the data directory has the lost account, rename it and keep it, and use its path for the new one
     #[arg(long)]
     replace: bool,
-    /// Send nothing outside Tor from this data directory, ever
-    #[arg(long)]
-    tor_only: bool,
+    #[command(flatten)]
+    mode: init::mode::Mode,
     /// Don't prompt; print the new successor phrase once to standard output
     #[arg(long)]
     yes: bool,
@@ -174,11 +173,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             "Choose a password to encrypt the new account key: ",
         )?,
     };
-    let mut tor_only = arguments.tor_only;
-    if occupant.is_some() {
-        let old = Home::open_reader(&context.home)?;
+    let old = occupant
+        .map(|_| Home::open_reader(&context.home))
+        .transpose()?;
+    let known = old.as_ref().map(Home::is_tor_only).transpose()?;
+    let tor_only = arguments.mode.resolve(known.or(wallet.tor_only), asks)?;
+    if let Some(old) = old {
         retire::check_successor(&old, &statement, now)?;
-        tor_only |= old.is_tor_only()?;
         let kept = retire::retire(old)?;
         context.output.say(format!(
             "The old account's data, with its messages, is now in {}.",
@@ -229,7 +230,7 @@ fn read_key(asks: bool, named: Option<Account>) -> Result<(Account, New), Failur
                         failure.text()
                     ))?
                 }
-                key => return Ok((lost, New::given(key?))),
+                key => return Ok((lost, key?)),
             }
             continue;
         }
@@ -298,7 +299,7 @@ impl Recovering<'_> {
         self.arguments.check_statement()?;
         account::set_aside(self.home)?;
 
-        let next = New::successor(Length::Twelve)?;
+        let next = New::successor(Length::Twelve, self.home.is_tor_only()?)?;
         let named = Some(Successor::of(&next.key));
         let prepared = account::prepare(self.home, &wallet.key, named, self.now)?;
         if self.asks {
@@ -319,7 +320,7 @@ impl Recovering<'_> {
                 next.words(),
             )?;
         }
-        recover::keep(self.home, statement)?;
+        retire::continue_in(self.home, statement)?;
         account::finish(self.home, &prepared, &wallet.key, password, self.now)?;
         self.write(statement)?;
         if wallet.words().is_some() {
@@ -336,7 +337,7 @@ impl Recovering<'_> {
         let identity = ourspace_node::identity::Identity::load(self.home)?;
         let grant = &identity.grant.get().grant;
         if !self.arguments.statement.exists() {
-            recover::keep(self.home, statement)?;
+            retire::continue_in(self.home, statement)?;
             self.write(statement)?;
         }
         self.answer(statement, grant.device, grant.expires_at, None, None)?;

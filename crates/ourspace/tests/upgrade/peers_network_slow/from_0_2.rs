@@ -37,7 +37,7 @@ fn a_node_offers_the_vault_and_reports_only_a_friends_new_device() {
     assert!(!is_notified(&upgraded, "friend_device"));
 
     let shell = archive.empty_shell();
-    let init = ["init", "--yes", "--mnemonic", "-"];
+    let init = ["init", "--yes", "--not-tor-only", "--mnemonic", "-"];
     shell.run_with(&init, archive.text("phrase")).ok();
     let _new_device = beside(shell, &upgraded);
     until("the alert", || is_notified(&upgraded, "friend_device"));

@@ -94,7 +94,12 @@ impl Archive {
     fn restore_from(&self, mirror: &Node) -> Shell {
         let shell = self.empty_shell();
         let options = ["--mirror", &code(&mirror.shell)];
-        restore(&shell, self.text("phrase"), &options).ok();
+        restore(
+            &shell,
+            self.text("phrase"),
+            &[&options[..], &["--not-tor-only"]].concat(),
+        )
+        .ok();
         shell
     }
 }

@@ -70,7 +70,9 @@ pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> 
         Some(text) => Some(signature(text)?),
         None => None,
     };
-    let home = super::begin(context, arguments.tor_only)?;
+    // A setup that has begun has its mode already.
+    let known = (place != Place::Free).then_some(false);
+    let home = super::begin(context, arguments.mode.resolve(known, asks)?)?;
     let asking = SigningFlow {
         arguments,
         context,
@@ -115,7 +117,10 @@ impl SigningFlow<'_> {
         account::note_existing(self.home, false)?;
         let successor = match self.arguments.no_successor {
             true => None,
-            false => Some(New::successor(self.arguments.source.length())?),
+            false => Some(New::successor(
+                self.arguments.source.length(),
+                self.home.is_tor_only()?,
+            )?),
         };
         let named = successor.as_ref().map(|list| Successor::of(&list.key));
         let grant =

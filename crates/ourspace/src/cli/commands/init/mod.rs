@@ -2,6 +2,7 @@
 
 pub(super) mod answer;
 mod elsewhere;
+pub(super) mod mode;
 pub(super) mod phrase;
 pub(super) mod source;
 
@@ -10,7 +11,7 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::{
     Home,
-    account::{self, InitError, Leftover, Place},
+    account::{self, InitError, Leftover, Place, encryption},
     sync::tor,
 };
 use ourspace_protocol::account::Account;
@@ -54,9 +55,8 @@ pub(crate) struct Arguments {
     /// Don't prompt; print new phrases once to standard output
     #[arg(long)]
     yes: bool,
-    /// Send nothing outside Tor from this data directory, ever
-    #[arg(long)]
-    tor_only: bool,
+    #[command(flatten)]
+    mode: mode::Mode,
     /// Set up an always-on mirror, with no account and no keys (see `ourspace host`)
     #[arg(long, conflicts_with_all = ["tor_only", "mnemonic", "import_keystore", "wallet"])]
     mirror_only: bool,
@@ -87,6 +87,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         false => Some(arguments.password.new_password(context, "")?),
     };
     let lists = arguments.source.lists(context, asks, &arguments.password)?;
+    let tor_only = match &lists.wallet {
+        Some(wallet) => arguments.mode.resolve(wallet.tor_only, asks)?,
+        None => arguments.mode.tor_only,
+    };
     if asks && place == Place::Free {
         context.output.say(WELCOME);
         password = Some(arguments.password.new_password(context, PASSWORD_PROMPT)?);
@@ -94,16 +98,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let made = Making {
         arguments,
         context,
-        home: &begin(context, arguments.tor_only)?,
+        home: &begin(context, tor_only)?,
         asks,
     };
-    let is_returning = lists.wallet.is_some() && !made.home.is_tor_only()?;
     let done = made.run(lists, password)?;
     if let Err(error) = ourspace_node::home::disk::keep_emergency_space(&context.home) {
         tracing::debug!(%error, "could not reserve disk space");
     }
-    if is_returning && !context.json {
-        context.output.say(NOT_TOR_ONLY);
+    if encryption::state(&context.home).is_ok_and(|state| state.on && !state.keyring) {
+        context.output.say(NO_KEYRING);
     }
     Ok(done)
 }
@@ -143,7 +146,7 @@ impl Making<'_> {
     fn run(&self, lists: Lists, given: Option<Zeroizing<String>>) -> Outcome {
         let source = &self.arguments.source;
         if let Leftover::Key(account) = account::leftover(self.home)?
-            && self.goes_on(account, lists.wallet.as_ref())?
+            && self.goes_on(account, lists.wallet.as_ref().map(|one| &one.key))?
         {
             return self.resume(account, given);
         }
@@ -167,14 +170,15 @@ impl Making<'_> {
                 self.context.output.say(KEEP_SUCCESSOR);
             }
         }
+        let tor_only = self.home.is_tor_only()?;
         let wallet = match lists.wallet {
-            Some(key) => New::given(key),
-            None => New::wallet(source.length())?,
+            Some(given) => given,
+            None => New::wallet(source.length(), tor_only)?,
         };
         let successor = match lists.successor {
             _ if self.arguments.no_successor => None,
-            Some(key) => Some(New::given(key)),
-            None => Some(New::successor(source.length())?),
+            Some(given) => Some(given),
+            None => Some(New::successor(source.length(), tor_only)?),
         };
         self.make(&wallet, successor.as_ref(), &password)
     }
@@ -261,17 +265,16 @@ fn unfinished(failure: Failure) -> Failure {
 const PASSWORD_PROMPT: &str = "Choose a password to encrypt your account key: ";
 
 const TOR_ONLY: &str = "\
-This data directory is Tor-only: it will never connect outside Tor. Backups and linked devices
-keep the mode. Your recovery phrase does not: add --tor-only whenever you restore from it.
+This data directory is Tor-only: it will never connect outside Tor.
 ";
 
 const KEEP_SUCCESSOR: &str = "\
 If this account already has a successor phrase, keep it: only the first one can recover the account.
 ";
 
-const NOT_TOR_ONLY: &str = "\
-If this account was Tor-only, don't start the node: it would reveal your IP address. Repeat this
-command with --tor-only in a new data directory.";
+const NO_KEYRING: &str = "\
+Your data is encrypted, and there is no system keyring to keep its key. The node asks for your
+password when it starts. While it is not running, commands ask too, or read OURSPACE_PASSWORD.";
 
 const WELCOME: &str = "\
 This creates your account, an Ethereum address that only you control. You will see two

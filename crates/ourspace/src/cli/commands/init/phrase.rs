@@ -21,37 +21,53 @@ just as safely. Anyone who has it can declare another account the successor of y
 /// A key, with its phrase if that is new and must be shown.
 pub(crate) struct New {
     pub(crate) key: SecretKey,
+    /// The mode that its phrase encodes.
+    pub(crate) tor_only: Option<bool>,
     list: Option<(Mnemonic, &'static str)>,
 }
 
 impl New {
     /// A user-supplied key, with no phrase to show.
     pub(crate) fn given(key: SecretKey) -> Self {
-        Self { key, list: None }
+        Self {
+            key,
+            tor_only: None,
+            list: None,
+        }
+    }
+
+    /// A phrase that the user has entered.
+    fn entered(list: &Mnemonic) -> Result<Self, MnemonicError> {
+        Ok(Self {
+            tor_only: list.is_tor_only(),
+            ..Self::given(list.account_key()?)
+        })
     }
 
     /// An account's phrase that the user has not seen before.
     pub(crate) fn rebuilt(list: Mnemonic) -> Result<Self, Failure> {
         Ok(Self {
             key: list.account_key()?,
+            tor_only: list.is_tor_only(),
             list: Some((list, OF_ACCOUNT)),
         })
     }
 
     /// Generates a recovery phrase.
-    pub(crate) fn wallet(length: Length) -> Result<Self, Failure> {
-        Self::make(length, OF_ACCOUNT)
+    pub(crate) fn wallet(length: Length, tor_only: bool) -> Result<Self, Failure> {
+        Self::make(length, tor_only, OF_ACCOUNT)
     }
 
     /// Generates a successor phrase.
-    pub(crate) fn successor(length: Length) -> Result<Self, Failure> {
-        Self::make(length, OF_SUCCESSOR)
+    pub(crate) fn successor(length: Length, tor_only: bool) -> Result<Self, Failure> {
+        Self::make(length, tor_only, OF_SUCCESSOR)
     }
 
-    fn make(length: Length, about: &'static str) -> Result<Self, Failure> {
-        let list = Mnemonic::generate(length)?;
+    fn make(length: Length, tor_only: bool, about: &'static str) -> Result<Self, Failure> {
+        let list = Mnemonic::generate(length, tor_only)?;
         Ok(Self {
             key: list.account_key()?,
+            tor_only: list.is_tor_only(),
             list: Some((list, about)),
         })
     }
@@ -120,8 +136,8 @@ fn places(len: usize) -> Result<Vec<usize>, Failure> {
 }
 
 /// Derives the key of a phrase that was supplied non-interactively.
-pub(crate) fn key_of(text: &str, name: &str) -> Result<SecretKey, Failure> {
-    Ok(parse(text, name)?.account_key()?)
+pub(crate) fn key_of(text: &str, name: &str) -> Result<New, Failure> {
+    Ok(New::entered(&parse(text, name)?)?)
 }
 
 /// Parses such a phrase.
@@ -140,13 +156,13 @@ pub(crate) fn parse(text: &str, name: &str) -> Result<Mnemonic, Failure> {
 }
 
 /// Prompts until a valid phrase is entered. With `or_none`, an empty line returns `None`.
-pub(crate) fn read_list(question: &str, or_none: bool) -> Result<Option<SecretKey>, Failure> {
+pub(crate) fn read_list(question: &str, or_none: bool) -> Result<Option<New>, Failure> {
     loop {
         let text = prompt::hidden(question)?;
         if or_none && text.trim().is_empty() {
             return Ok(None);
         }
-        match Mnemonic::parse(&text).and_then(|list| list.account_key()) {
+        match Mnemonic::parse(&text).and_then(|list| New::entered(&list)) {
             Ok(key) => return Ok(Some(key)),
             Err(error) => writeln!(io::stderr().lock(), "{error}")?,
         }

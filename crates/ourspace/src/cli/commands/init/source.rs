@@ -13,7 +13,7 @@ use ourspace_wallet::{
     pasted,
 };
 
-use super::phrase::{key_of, read_list};
+use super::phrase::{New, key_of, read_list};
 use crate::{
     cli::{context::Context, password::PasswordArgs, prompt, secret_arg::SecretArg},
     failure::Failure,
@@ -44,11 +44,11 @@ pub(super) struct Source {
 }
 
 /// User-supplied keys.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Lists {
     /// The account key.
-    pub(super) wallet: Option<SecretKey>,
-    pub(super) successor: Option<SecretKey>,
+    pub(super) wallet: Option<New>,
+    pub(super) successor: Option<New>,
 }
 
 impl Source {
@@ -78,7 +78,7 @@ impl Source {
                 None => password.clone(),
             };
             let password = password.existing(context, "Keystore password: ")?;
-            let wallet = Some(open(path, &password)?);
+            let wallet = Some(New::given(open(path, &password)?));
             return Ok(Lists {
                 wallet,
                 successor: None,
@@ -122,9 +122,9 @@ fn prompt_phrases() -> Result<Lists, Failure> {
 }
 
 /// Rejects identical keys: a leaked recovery phrase must not also expose the successor.
-fn differ(wallet: Option<&SecretKey>, successor: Option<&SecretKey>) -> Result<(), InitError> {
+fn differ(wallet: Option<&New>, successor: Option<&New>) -> Result<(), InitError> {
     match (wallet, successor) {
-        (Some(wallet), Some(successor)) if wallet.address() == successor.address() => {
+        (Some(wallet), Some(successor)) if wallet.key.address() == successor.key.address() => {
             Err(InitError::OwnSuccessor)
         }
         _ => Ok(()),
@@ -153,7 +153,7 @@ fn piped() -> Result<Lists, Failure> {
 }
 
 /// The key of the recovery phrase, which is typed or piped.
-pub(crate) fn account_key(context: &Context) -> Result<SecretKey, Failure> {
+pub(crate) fn account_key(context: &Context) -> Result<New, Failure> {
     let key = match context.can_ask() {
         true => read_list("Recovery phrase (input hidden): ", false)?,
         false => piped()?.wallet,
