@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use ourspace_node::{
     Home,
-    hosting::{MirrorAddress, Witnesses},
+    hosting::{Answered, MirrorAddress, Witnesses},
     sync::{mirror, network::Input},
 };
 use ourspace_p2p::Node;
@@ -38,21 +38,21 @@ const MAX_FOLLOWERS: usize = 16;
 
 type Records = Vec<Verified<SignedRecord>>;
 
-/// Stores the records that peers name, and has the sync loop fetch their trees. Returns whether a witness has
+/// Stores the records that peers name, and has the sync loop fetch their trees. Returns who has
 /// answered; `None` if nobody had to be asked.
 pub async fn ask(
     home: &Arc<Home>,
     node: &Node,
     inputs: &mpsc::Sender<Input>,
     witnesses: Witnesses,
-) -> Result<Option<bool>> {
+) -> Result<Option<Answered>> {
     if witnesses.only_at_startup && home.uptime() > STARTUP {
         return Ok(None);
     }
     let own = home.account()?;
     let peers = Peers { node, own };
     let mut records = peers.ask_mirrors(&witnesses.mirrors).await;
-    let mut has_witness = !records.is_empty();
+    let has_witness = !records.is_empty();
     let dialing = DIALING.saturating_sub(home.uptime());
     if has_witness {
         sleep(dialing.min(SETTLE)).await;
@@ -63,7 +63,9 @@ pub async fn ask(
     }
     let mut followers = Vec::from_iter(node.members(own).await.into_iter().map(|one| one.peer));
     followers.retain(|peer| {
-        !witnesses.devices.contains(peer) && witnesses.mirrors.iter().all(|one| one.peer != *peer)
+        !witnesses.devices.contains(peer)
+            && !witnesses.excluded.contains(peer)
+            && witnesses.mirrors.iter().all(|one| one.peer != *peer)
     });
     followers.truncate(MAX_FOLLOWERS);
     let patience = if has_witness {
@@ -77,7 +79,13 @@ pub async fn ask(
         peers.ask_all(&devices, patience),
         peers.ask_all(&followers, OTHERS_TIMEOUT)
     );
-    has_witness |= !of_devices.is_empty();
+    let answered = if has_witness || !of_devices.is_empty() {
+        Answered::Witness
+    } else if of_followers.is_empty() {
+        Answered::Nobody
+    } else {
+        Answered::Follower
+    };
     records.extend(of_devices.into_iter().chain(of_followers));
     let home = Arc::clone(home);
     let take = move || {
@@ -87,7 +95,7 @@ pub async fn ask(
     if !spawn_blocking(take).await??.is_empty() {
         inputs.send(Input::Find(own, Vec::new())).await?;
     }
-    Ok(Some(has_witness))
+    Ok(Some(answered))
 }
 
 struct Peers<'n> {

@@ -12,7 +12,7 @@ use ourspace_e2ee::{
     post,
 };
 use ourspace_node::{
-    account::devices::{self, Consent, Keep},
+    account::devices::{self, Consent},
     api::{Daemon as _, Node},
     publishing::compose::{Draft, Relation},
 };
@@ -163,7 +163,7 @@ fn revoke(node: &Node, device: Account) -> Result<ItemId> {
     let draft = devices::draft(home, device, false, node.now())?;
     let consent = [sign_grant(draft.clone(), &wallet).signature.to_string()];
     devices::grant(home, draft, Consent::Signatures(&consent))?;
-    let plan = devices::draft_revocation(home, (device, Keep::Newest), node.now())?;
+    let plan = devices::draft_revocation(home, device, node.now())?;
     let mut consent = vec![
         sign_record(plan.record.clone(), None, &wallet)
             .signature

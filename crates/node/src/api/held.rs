@@ -6,6 +6,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::{Reader, StoreError, Writer};
+use ourspace_wallet::fingerprint::fingerprint;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -31,6 +32,8 @@ use crate::{
 
 const FOR_FRIENDS: &str = "this device has yet to hear from your mirror or another of your devices, \
     where you may have removed a friend";
+const FOR_DEVICE: &str = "this device has yet to hear from your mirror, another of your devices or a follower, \
+    who may have posts and changes from the revoked one";
 const FOR_COMMUNITY: &str = "this device has yet to hear from a mirror or a member that keeps the community, \
     where someone may have joined or been banned";
 
@@ -49,7 +52,7 @@ pub struct HeldView {
 pub struct HeldItem {
     /// Its ID in this list. A new post keeps it.
     pub id: String,
-    /// `message`, `cross-post`, `article`, `payment`, `post`, `like`, `vote`, `edit` or `relay`; in a community also
+    /// `message`, `cross-post`, `article`, `payment`, `post`, `like`, `vote`, `edit`, `relay` or `device` (its revocation); in a community also
     /// `settings`, `ban`, `dismissal`, `revocation` or `leave`.
     pub kind: &'static str,
     /// The person, audience, group, community or network that it is for; empty for an article.
@@ -167,10 +170,10 @@ impl HeldItems<'_> {
         })
     }
 
-    /// The action at the gate with an ID, or all of them.
+    /// The action at the gate with an ID, or all but a device's revocation, which takes a decision of its own.
     fn queued(self, id: Option<&str>) -> Result<Vec<Queued>, HeldError> {
         let mut all = waiting::all(self.0.home().store().read()?.private()?)?;
-        all.retain(|one| id.is_none_or(|id| id == one.id.to_string()));
+        all.retain(|one| id.map_or(!one.action.revokes_device(), |id| id == one.id.to_string()));
         Ok(all)
     }
 
@@ -248,6 +251,10 @@ pub(super) fn describe_queued(reader: &Reader<'_>, one: &Queued) -> Result<HeldI
         Action::Picture(_) | Action::Decide(_) => ("settings", String::new()),
         Action::Leave => ("leave", String::new()),
         Action::Revoke => ("revocation", String::new()),
+        Action::RevokeDevice(revocation) => (
+            "device",
+            Vec::from_iter(revocation.devices.iter().map(fingerprint)).join("\n"),
+        ),
     };
     let (to, why, community) = match (one.scope, &one.action) {
         (Scope::Community(id), _) => {
@@ -263,6 +270,7 @@ pub(super) fn describe_queued(reader: &Reader<'_>, one: &Queued) -> Result<HeldI
                 None,
             )
         }
+        (Scope::Friends, Action::RevokeDevice(_)) => (String::new(), FOR_DEVICE, None),
         (Scope::Friends, _) => ("friends".to_owned(), FOR_FRIENDS, None),
     };
     Ok(HeldItem {

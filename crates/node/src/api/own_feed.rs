@@ -8,13 +8,13 @@ use std::time::{Duration, Instant};
 
 use ourspace_platform::task::sleep;
 use ourspace_protocol::{account::Account, time::Millis};
-use ourspace_store::Reader;
+use ourspace_store::{Reader, StoreError};
 
 use super::Wake;
 use crate::{
     handle::{OwnFeed, offload::offload},
     home::catch_up::CatchUp,
-    hosting::{HostCall, HostError, NodeAddresses, Witnesses, client},
+    hosting::{Answered, HostCall, HostError, NodeAddresses, Witnesses, client},
     identity::{
         device_key_of,
         device_trust::{self, OwnDevices},
@@ -33,6 +33,13 @@ const DEVICE_FETCH_TIME: Duration = Duration::from_secs(1);
 struct Plan {
     witnesses: Witnesses,
     needs_witness: bool,
+    /// Whether a follower will do, because a revocation has no witness to wait for.
+    takes_follower: bool,
+}
+
+/// Whether a friend or a follower may have a copy of the user's feed.
+fn may_be_followed(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(!reader.private()?.added_friends()?.is_empty() || !reader.followers(own, 1)?.is_empty())
 }
 
 /// Its `async` methods block too, so [offload](ourspace_platform::task::offload) them. A command must not hold the write lock.
@@ -66,22 +73,49 @@ impl OwnFeed<'_> {
             head.map(|head| head.record().timestamp).max(granted)
         };
         let is_in_use = |device: &Account| !hosts.is_empty() || last_seen(*device) >= authorized;
-        let needs_witness = others.keys().any(is_in_use);
-        let peers = others
+        let is_leaving =
+            |device: &Account| Some(*device) == lost || devices.leaving().contains(device);
+        let (leaving, staying) = others
             .keys()
-            .filter(|device| Some(**device) != lost)
-            .map(|device| private.device_peer(*device));
+            .copied()
+            .partition::<Vec<Account>, _>(is_leaving);
+        let has_witness = !hosts.is_empty() || staying.iter().any(is_in_use);
+        let needs_witness = match lost {
+            None => others.keys().any(is_in_use),
+            Some(_) => has_witness || may_be_followed(reader, own)?,
+        };
+        let peers = |devices: Vec<Account>| -> Result<Vec<String>, StoreError> {
+            let peers = devices
+                .into_iter()
+                .map(|device| private.device_peer(device));
+            peers.filter_map(Result::transpose).collect()
+        };
         let address = |host: client::Host| host.address();
         Ok(Plan {
             witnesses: Witnesses {
-                devices: peers
-                    .filter_map(Result::transpose)
-                    .collect::<Result<_, _>>()?,
+                devices: peers(staying)?,
+                excluded: peers(leaving)?,
                 mirrors: hosts.into_iter().map(address).collect(),
-                only_at_startup: others.is_empty(),
+                only_at_startup: others.is_empty() && lost.is_none(),
             },
             needs_witness,
+            takes_follower: lost.is_some() && !has_witness,
         })
+    }
+
+    /// Whether a source may have posts of a lost device that this one lacks.
+    pub(super) fn may_lack_work_of(self, lost: Account) -> Result<bool, HostError> {
+        let plan = self.plan_without(&self.0.home().store().read()?, Some(lost))?;
+        Ok(plan.needs_witness || self.is_catching_up()?)
+    }
+
+    /// Whether a restore, a copy or another revocation has left the feed behind.
+    fn is_catching_up(self) -> Result<bool, HostError> {
+        let reader = self.0.home().store().read()?;
+        let state = CatchUp::of(reader.private()?);
+        Ok(!state.may_revoke()?
+            || state.is_unsynced()?
+            || reader.outdated(self.0.account())?.is_some())
     }
 
     /// Whether a check could change who reads the next friends-only post.
@@ -118,29 +152,37 @@ impl OwnFeed<'_> {
     /// Fetches and merges what the user's other devices have published. Returns false if the account has several
     /// devices, and this one cannot tell whether it lacks a removal.
     pub(crate) async fn fetch(self, lost: Option<Account>) -> Result<bool, HostError> {
+        if lost.is_some() && self.is_catching_up()? {
+            return Ok(false);
+        }
         let home = self.0.home();
         let mut plan = self.plan_without(&home.store().read()?, lost)?;
         plan.witnesses.only_at_startup &=
             !CatchUp::of(home.store().read()?.private()?).is_unsynced()?;
         let call = HostCall::OwnRecords(plan.witnesses);
-        let has_witness = match self.0.host_request::<Option<bool>>(call).await {
+        let answered = match self.0.host_request::<Option<Answered>>(call).await {
             Ok(None) => return Ok(true),
-            Ok(Some(has_witness)) => has_witness,
+            Ok(Some(answered)) => answered,
             Err(HostError::NotRunning) => return Ok(!plan.needs_witness),
             Err(error) => return Err(error),
         };
-        if has_witness {
+        if answered == Answered::Witness {
             home.changes().note_witness();
         }
         let deadline = Instant::now() + MERGE_TIMEOUT;
         while self.is_merging()? {
             if Instant::now() >= deadline {
-                return Ok(!self.needs_witness()?);
+                return Ok(lost.is_none() && !self.needs_witness()?);
             }
             sleep(POLL_INTERVAL).await;
         }
         // The merge may have revealed another device.
-        Ok(has_witness || !self.needs_witness()?)
+        let plan = self.plan_without(&home.store().read()?, lost)?;
+        Ok(match answered {
+            Answered::Witness => true,
+            Answered::Follower if plan.takes_follower => true,
+            Answered::Follower | Answered::Nobody => !plan.needs_witness,
+        })
     }
 
     /// Whether a known version of the feed has yet to be merged: another device's, or one that a copy has lost.

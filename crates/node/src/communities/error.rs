@@ -52,7 +52,7 @@ pub enum CommunityError {
     #[error("you are the only moderator; appoint another one first")]
     LastModerator,
     #[error(
-        "a ban or a revocation is waiting in this community, and nothing is encrypted for it until that has gone"
+        "a ban or a revocation is waiting, and nothing is encrypted until that has gone; see `ourspace held`"
     )]
     ShutOutFirst,
     #[error("that post is not in this community")]

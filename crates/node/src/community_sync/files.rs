@@ -13,10 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{CommunityRow, KeptFile, StoreError};
 
-use super::{
-    exchange::{Exchange, Remote, Result},
-    retry::Retry,
-};
+use super::exchange::{Exchange, Remote, Result};
 use crate::handle::offload::offload;
 use crate::{
     communities::{

@@ -87,6 +87,17 @@ pub struct Witnesses {
     pub devices: Vec<String>,
     /// Whether to ask only if the node has just started.
     pub only_at_startup: bool,
+    /// The peer IDs of the devices that are being revoked, whose answers do not count.
+    pub excluded: Vec<String>,
+}
+
+/// The best source that has answered [`HostCall::OwnRecords`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Answered {
+    Nobody,
+    Follower,
+    /// One of the user's mirrors or devices.
+    Witness,
 }
 
 /// Where a mirror is, as in [`HostCall::Send`].

@@ -16,7 +16,7 @@ pub(crate) mod server;
 mod view;
 
 pub use alerts::ALERT_TEXT;
-pub use call::{HostCall, NodeAddresses};
+pub use call::{Answered, HostCall, NodeAddresses};
 pub use call::{MirrorAddress, PushResponse, Witnesses};
 pub use client::NewHost;
 pub use client::mirror_addresses;

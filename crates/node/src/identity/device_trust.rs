@@ -57,6 +57,9 @@ struct Trust {
     joined: Option<Millis>,
     /// When it first saw one of those.
     met: Option<Millis>,
+    /// The devices whose revocation waits for a source. They get nothing new, but what they did still counts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    leaving: Vec<Account>,
 }
 
 impl Trust {
@@ -66,6 +69,7 @@ impl Trust {
             entries: Vec::new(),
             joined: None,
             met: None,
+            leaving: Vec::new(),
         }
     }
 
@@ -170,6 +174,12 @@ pub(crate) fn note_joined(writer: &Writer<'_>, now: Millis) -> Result<(), StoreE
     })
 }
 
+/// Names the devices whose revocation waits.
+pub(crate) fn set_leaving(writer: &Writer<'_>, leaving: Vec<Account>) -> Result<(), StoreError> {
+    let trust: Option<Trust> = writer.setting(SETTING)?;
+    trust.map_or(Ok(()), |trust| Trust { leaving, ..trust }.store(writer))
+}
+
 /// The list with the new devices and the ended delays, if there are any. A delay is over only if both
 /// this device's clock and that of its `peers` say so.
 fn reviewed(
@@ -225,6 +235,21 @@ fn reviewed(
 /// Whether [`review`] would change anything.
 pub(crate) fn is_due(private: Private<'_>, own: Account, times: Times) -> Result<bool, StoreError> {
     Ok(reviewed(private, own, times)?.is_some())
+}
+
+/// Whether the user has linked or approved every other device that has ever been seen, instead of letting its delay pass.
+pub(crate) fn are_all_chosen(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
+    let Some(trust) = private.setting::<Trust>(SETTING)? else {
+        return Ok(false);
+    };
+    let is_chosen = |device: Account| {
+        let mut entries = trust.entries.iter().filter(|one| one.device == device);
+        device == trust.this
+            || entries.any(|one| {
+                one.state == DeviceApproval::Approved && (one.sent.is_some() || one.seen == 0)
+            })
+    };
+    Ok((private.grants(own)?.iter()).all(|grant| is_chosen(grant.get().grant.device)))
 }
 
 pub(crate) fn has_begun(private: Private<'_>) -> Result<bool, StoreError> {
@@ -401,14 +426,23 @@ impl OwnDevices {
         entries.any(|one| one.epoch == self.epoch && one.state != DeviceApproval::Approved)
     }
 
+    /// The devices whose revocation waits.
+    pub(crate) fn leaving(&self) -> &[Account] {
+        self.trust.as_ref().map_or(&[], |trust| &trust.leaving)
+    }
+
+    fn may_be_revoked(&self, device: Account) -> bool {
+        self.unsynced.contains(&device) || self.leaving().contains(&device)
+    }
+
     /// Whether it gets messages, and the shares that the user guards.
     pub(crate) fn reads_messages(&self, device: Account) -> bool {
-        self.is_approved(device) && !self.unsynced.contains(&device)
+        self.is_approved(device) && !self.may_be_revoked(device)
     }
 
     /// Whether it gets friends, keys and preferences.
     pub(crate) fn reads_friends(&self, device: Account) -> bool {
         let is_open = self.has_vault && self.approval(device) != DeviceApproval::Denied;
-        (is_open || self.is_approved(device)) && !self.unsynced.contains(&device)
+        (is_open || self.is_approved(device)) && !self.may_be_revoked(device)
     }
 }

@@ -16,6 +16,7 @@ pub(crate) mod alerts;
 pub(crate) mod device_trust;
 pub(crate) mod forks;
 pub mod orphaned_posts;
+pub(crate) mod provenance;
 pub mod recover;
 pub mod restore_guard;
 pub(crate) mod successors;
@@ -42,7 +43,7 @@ pub enum IdentityError {
     Device(#[from] device::DeviceError),
     /// The device key is missing.
     #[error(
-        "cannot publish because the device key {} is missing; restore a backup (`ourspace --home DIR restore FILE`), or set up a new data directory with your recovery phrase (`ourspace --home DIR init --mnemonic -`) or by linking it from another device (`ourspace --home DIR device join`); for a Tor-only account, add --tor-only to `init`",
+        "cannot publish because the device key {} is missing; restore a backup (`ourspace --home DIR restore FILE`), or set up a new data directory with your recovery phrase (`ourspace --home DIR init --mnemonic -`) or by linking it from another device (`ourspace --home DIR device join`)",
         .0.display()
     )]
     NoDeviceKey(PathBuf),

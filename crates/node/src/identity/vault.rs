@@ -2,11 +2,11 @@
 
 use data_encoding::HEXLOWER;
 use ourspace_e2ee::{Invalid, Key, vault};
-use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
+use ourspace_protocol::{account::Account, feed::model::ItemId, host::Blob, time::Millis};
 use ourspace_store::{CarrierState, Private, StoreError, Writer};
 use ourspace_wallet::SecretKey;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::identity::alerts;
 
@@ -67,28 +67,49 @@ pub(crate) fn state(private: Private<'_>, own: Account) -> Result<VaultState, St
     })
 }
 
+/// The vault's key of one epoch, with its signed payload.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Secret {
+    key: Key,
+    payload: Blob,
+}
+
+impl Secret {
+    pub(crate) fn derive(account_key: &SecretKey, epoch: u64) -> Result<Self, StoreError> {
+        let key = vault::secret(&Key(*account_key.derive(vault::ROOT_LABEL)), epoch);
+        let payload = vault::sign(&key, epoch, account_key).map_err(|_| StoreError::Damaged {
+            what: "vault key".to_owned(),
+        })?;
+        let payload = Blob(payload);
+        Ok(Self { key, payload })
+    }
+
+    pub(crate) fn store(
+        &self,
+        writer: &Writer<'_>,
+        own: Account,
+        epoch: u64,
+    ) -> Result<(), StoreError> {
+        let private = writer.private();
+        private.put_vault_secret(epoch, &self.key)?;
+        writer.put_setting(PAYLOAD, &HEXLOWER.encode(&self.payload.0))?;
+        if is_published(private, own)? {
+            private.requeue(own, CarrierState::Done)?;
+        }
+        private.recipients_changed()
+    }
+}
+
 /// Derives the key of an epoch, while the account key is unlocked.
 pub(crate) fn unlock(
     writer: &Writer<'_>,
     account_key: &SecretKey,
     epoch: u64,
 ) -> Result<(), StoreError> {
-    let private = writer.private();
-    let own = account_key.address();
-    if payload(private, epoch)?.is_some() {
+    if payload(writer.private(), epoch)?.is_some() {
         return Ok(());
     }
-    let secret = vault::secret(&Key(*account_key.derive(vault::ROOT_LABEL)), epoch);
-    let signed = vault::sign(&secret, epoch, account_key);
-    let signed = signed.map_err(|_| StoreError::Damaged {
-        what: "vault key".to_owned(),
-    })?;
-    private.put_vault_secret(epoch, &secret)?;
-    writer.put_setting(PAYLOAD, &HEXLOWER.encode(&signed))?;
-    if is_published(private, own)? {
-        private.requeue(own, CarrierState::Done)?;
-    }
-    private.recipients_changed()
+    Secret::derive(account_key, epoch)?.store(writer, account_key.address(), epoch)
 }
 
 /// Records the user's choice on this device.

@@ -183,7 +183,9 @@ pub(super) fn backfill(home: &Home, here: Here) -> Result<(), StoreError> {
     let mut devices = reader.private()?.chat_devices(here.own, here.now)?;
     let own = OwnDevices::load(reader.private()?, here.own)?;
     devices.retain(|device| {
-        *device != here.device && own.approval(*device) == device_trust::DeviceApproval::Approved
+        *device != here.device
+            && own.approval(*device) == device_trust::DeviceApproval::Approved
+            && !own.leaving().contains(device)
     });
     let known: Vec<Account> = reader.setting(DEVICES)?.unwrap_or_default();
     drop(reader);

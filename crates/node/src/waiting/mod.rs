@@ -1,7 +1,10 @@
 //! The queue of what waits until this device has heard from a source (decision 0073). `api::gate` fills and empties it.
 
+use std::collections::BTreeSet;
+
 use ourspace_e2ee::{
     group::GroupId,
+    message::AudienceId,
     post::{FileKeys, PostId},
 };
 use ourspace_protocol::{
@@ -21,7 +24,7 @@ use crate::{
         Home,
         held::{self, Scope, queue_key},
     },
-    identity::Identity,
+    identity::{Identity, device_trust, vault},
     people::friends::posts::Readers,
     publishing::{
         compose::{self, Draft, Edit, Relation},
@@ -52,6 +55,20 @@ pub(crate) enum Action {
     Leave,
     /// Ends the links and the user's devices that are due in a community.
     Revoke,
+    RevokeDevice(Box<DeviceRevocation>),
+}
+
+/// What the wallet has signed to revoke devices. It has no effect until it is published.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct DeviceRevocation {
+    pub(crate) devices: Vec<Account>,
+    /// The first record of the next epoch.
+    pub(crate) record: Blob,
+    /// The new grants of the devices that stay.
+    pub(crate) grants: Vec<Blob>,
+    pub(crate) vault: Option<vault::Secret>,
+    /// The memberships that stay confirmed, each with its version: those of a restored backup.
+    pub(crate) friends: BTreeSet<(Account, AudienceId, Millis)>,
 }
 
 /// A post, reply, like or vote, ready to be encrypted.
@@ -77,9 +94,10 @@ impl Post {
 }
 
 impl Action {
-    /// The account that it bans or dismisses.
+    /// The account that it bans or dismisses, or the device that it revokes.
     pub(crate) fn target(&self) -> Option<Account> {
         match *self {
+            Self::RevokeDevice(ref revocation) => revocation.devices.first().copied(),
             Self::Decide(Decision::Ban { account, .. } | Decision::Dismiss(account)) => {
                 Some(account)
             }
@@ -89,6 +107,10 @@ impl Action {
 
     pub(crate) fn shuts_out(&self) -> bool {
         self.target().is_some() || *self == Self::Revoke
+    }
+
+    pub(crate) fn revokes_device(&self) -> bool {
+        matches!(self, Self::RevokeDevice(_))
     }
 
     /// Whether the node has queued it by itself, and would do so again.
@@ -170,6 +192,11 @@ pub(crate) fn push(
         Action::Post(post) => post.draft.key.take(),
         _ => None,
     };
+    if let Action::RevokeDevice(revocation) = &action {
+        // It includes the devices of an earlier one.
+        remove_device_revocations(writer)?;
+        device_trust::set_leaving(writer, revocation.devices.clone())?;
+    }
     let all = all(writer.private())?;
     let last = all.iter().map(|one| one.date).max();
     let is_same = |one: &&Queued| {
@@ -218,9 +245,19 @@ pub(crate) fn remove(writer: &Writer<'_>, one: &Queued) -> Result<(), StoreError
     if let Action::Post(post) = &one.action {
         (post.keys.values()).try_for_each(|file| writer.release(file.cid))?;
     }
+    if one.action.revokes_device() {
+        device_trust::set_leaving(writer, Vec::new())?;
+    }
     writer
         .private()
         .remove_document::<Queued>(&queue_key(one.id))
+}
+
+pub(crate) fn remove_device_revocations(writer: &Writer<'_>) -> Result<(), StoreError> {
+    let mut all = all(writer.private())?;
+    all.retain(|one| one.action.revokes_device());
+    all.iter().try_for_each(|one| remove(writer, one))?;
+    device_trust::set_leaving(writer, Vec::new())
 }
 
 /// Queues a community's revocations while any are due. `time` is one that a peer has confirmed.

@@ -53,10 +53,6 @@ impl Wallet {
 }
 
 impl WalletArgs {
-    pub(crate) fn has_signatures(&self) -> bool {
-        !self.signature.is_empty()
-    }
-
     /// Uses the given signatures, or else unlocks the local wallet if there is one.
     pub(crate) fn open(&self, home: &Home, context: &Context) -> Result<Wallet, Failure> {
         if !self.signature.is_empty() {

@@ -5,15 +5,10 @@ use askama::Template;
 use axum::{Form, extract::Query};
 use ourspace_media::Qr;
 use ourspace_node::{
-    Home,
-    account::devices::{
-        self, Consent, DeviceApproval, DeviceState, DeviceView, DevicesError, Keep,
-    },
-    api::Intent,
+    account::devices::{self, Consent, DeviceApproval, DeviceState, DeviceView, DevicesError},
+    api::{Intent, Sent},
 };
-use ourspace_protocol::{
-    account::Account, eip712::TypedData, grant::SignedGrant, time::Millis, verify::Verified,
-};
+use ourspace_protocol::{account::Account, eip712::TypedData};
 use ourspace_wallet::{
     fingerprint::fingerprint,
     join::{ANSWER_PREFIX, REQUEST_PREFIX, Request},
@@ -131,6 +126,11 @@ pub(super) struct Fields {
 }
 
 impl Fields {
+    fn intent(&self) -> Option<Intent> {
+        let lost = self.device().ok().filter(|_| self.what == What::Revoke);
+        lost.map(Intent::Revoke)
+    }
+
     fn device(&self) -> Result<Account, PageError> {
         let named = self.device.trim();
         match is_code(named) {
@@ -174,25 +174,14 @@ pub(super) fn confirm(request: &PageRequest, Form(sent): Form<Confirmation>) -> 
 }
 
 /// Shows what is going to be signed.
-pub(super) async fn ask(
-    request: PageRequest,
-    Form(form): Form<Fields>,
-) -> axum::response::Response {
-    let lost = form.device().ok().filter(|_| form.what == What::Revoke);
-    let request = request.ask(lost.map(Intent::Revoke)).await;
-    request
-        .answer(move |request| consent_page(request, &form))
-        .await
-}
-
-fn consent_page(request: &PageRequest, form: &Fields) -> PageResult {
+pub(super) fn ask(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
     let home = request.home();
     let now = request.node().now();
     let device = form.device()?;
     let requests = match form.what {
         What::Revoke => {
-            devices::may_revoke(home, (device, Keep::Newest), now)?;
-            let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
+            devices::may_revoke(home, device, now)?;
+            let draft = || devices::draft_revocation(home, device, now);
             let typed = |draft: devices::Revocation| {
                 let grants = draft.grants.iter().map(both_forms);
                 std::iter::once(both_forms(&draft.record))
@@ -270,7 +259,15 @@ struct Answer {
 }
 
 /// Handles the consent form.
-pub(super) fn consent(request: &PageRequest, Form(given): Form<Given>) -> PageResult {
+pub(super) async fn consent(
+    request: PageRequest,
+    Form(given): Form<Given>,
+) -> axum::response::Response {
+    let request = request.ask(given.form.intent()).await;
+    request.answer(move |request| sign(request, &given)).await
+}
+
+fn sign(request: &PageRequest, given: &Given) -> PageResult {
     let signatures: Vec<String> = given
         .signature
         .split_whitespace()
@@ -284,21 +281,32 @@ pub(super) fn consent(request: &PageRequest, Form(given): Form<Given>) -> PageRe
         Some(key) => Consent::Key(key),
         None => Consent::Signatures(&signatures),
     };
-    let granted = request
-        .node()
-        .publish_with(|home, now| done(home, now, &given.form, consent))?;
-    if given.form.what == What::Add && request.node().phone_link().is_for(given.form.device()?)? {
-        return Ok(go(super::phone_link::PATH));
-    }
-    let this = devices::list(request.home(), request.node().now())?;
-    let this = this
-        .iter()
-        .find(|device| device.this)
-        .map(|device| device.device);
-    let others = granted.iter().map(Verified::get);
-    let others = others.filter(|grant| Some(grant.grant.device) != this);
-    let answers: Vec<Answer> = others
-        .map(|grant| answer(request.home(), grant))
+    let node = request.node();
+    let home = request.home();
+    let device = given.form.device()?;
+    let what = given.form.what;
+    let codes = if what == What::Revoke {
+        if let (_, Sent::Waiting(_)) = node.devices().revoke(device, consent)? {
+            return Ok(go("/held"));
+        }
+        let all = devices::list(home, node.now())?.into_iter();
+        Vec::from_iter(all.filter_map(|one| Some((one.device, one.answer?))))
+    } else {
+        let granted = node.publish_with(|home, now| {
+            let draft = devices::draft(home, device, what == What::Renew, now)?;
+            devices::grant(home, draft, consent)
+        })?;
+        if what == What::Add && node.phone_link().is_for(device)? {
+            return Ok(go(super::phone_link::PATH));
+        }
+        let all = devices::list(home, node.now())?;
+        let is_other = all.iter().any(|one| one.device == device && !one.this);
+        let code = devices::confirmation_code(home, granted.get())?;
+        Vec::from_iter(is_other.then_some((device, code)))
+    };
+    let answers: Vec<Answer> = codes
+        .into_iter()
+        .map(|(device, code)| answer(device, code))
         .collect::<Result<_, _>>()?;
     if answers.is_empty() {
         return Ok(go("/devices"));
@@ -311,26 +319,9 @@ pub(super) fn consent(request: &PageRequest, Form(given): Form<Given>) -> PageRe
     })
 }
 
-/// Performs the action and returns the new grants.
-fn done(
-    home: &Home,
-    now: Millis,
-    form: &Fields,
-    consent: Consent<'_>,
-) -> Result<Vec<Verified<SignedGrant>>, PageError> {
-    let device = form.device()?;
-    if form.what == What::Revoke {
-        let draft = devices::draft_revocation(home, (device, Keep::Newest), now)?;
-        return Ok(devices::revoke(home, &draft, consent, now)?);
-    }
-    let draft = devices::draft(home, device, form.what == What::Renew, now)?;
-    Ok(vec![devices::grant(home, draft, consent)?])
-}
-
-fn answer(home: &Home, grant: &SignedGrant) -> Result<Answer, PageError> {
-    let text = devices::confirmation_code(home, grant)?;
+fn answer(device: Account, text: String) -> Result<Answer, PageError> {
     Ok(Answer {
-        fingerprint: fingerprint(&grant.grant.device),
+        fingerprint: fingerprint(&device),
         qr: Qr::of(&text).map_err(PageError::failed)?.svg(),
         text,
     })

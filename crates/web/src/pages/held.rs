@@ -30,7 +30,8 @@ impl Page {
 
     /// Whether something waits for a community's holders, or else for the user's other devices.
     fn waits(&self, in_community: bool) -> bool {
-        (self.items(true).iter()).any(|one| one.community.is_some() == in_community)
+        (self.items(true).iter())
+            .any(|one| one.kind != "device" && one.community.is_some() == in_community)
     }
 
     fn has_restored(&self) -> bool {
@@ -48,6 +49,7 @@ impl Page {
             "cross-post" => return words.x("held-cross-post", &one.to),
             "payment" => return words.x("held-payment", &one.to),
             "article" => return words.t("held-article"),
+            "device" => return words.t("held-device"),
             "post" => "held-post",
             "like" => "held-like",
             "vote" => "held-vote",

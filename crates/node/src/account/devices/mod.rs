@@ -19,7 +19,7 @@ use ourspace_wallet::{
     SecretKey,
     elsewhere::{self, ElsewhereError},
     fingerprint::fingerprint,
-    join::JoinError,
+    join::{JoinError, encode_answer},
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -32,13 +32,14 @@ use crate::{
         device_trust::{self, OwnDevices},
         vault,
     },
+    publishing::publish::PublishError,
 };
 
 pub use crate::identity::device_trust::DeviceApproval;
 pub(crate) use join::join_with;
 pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
-pub(crate) use revoke::sign_record;
-pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};
+pub use revoke::{Revocation, draft_revocation, may_revoke, revoke};
+pub(crate) use revoke::{apply as apply_revocation, prepare as prepare_revocation, sign_record};
 
 /// A device operation failed. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
@@ -80,11 +81,11 @@ pub enum DevicesError {
          all posts; revoke from a device that has them"
     )]
     NoFeed,
-    /// The account's newest posts have not synced yet.
-    #[error(
-        "revoking a device decides which posts remain, and your newest posts may not have synced yet; leave your node running for a few minutes (`ourspace`), then try again. If no one has them anymore, `ourspace device revoke --as-here {0}` keeps only the posts on this device"
-    )]
-    NotWhole(Account),
+    /// The epoch that a signed revocation was to begin has begun without it.
+    #[error("your devices have changed since you confirmed this; revoke the device again")]
+    Superseded,
+    #[error(transparent)]
+    Publish(#[from] PublishError),
     /// The clock is behind the newest record.
     #[error(
         "this computer's clock says {}, but the newest record was signed on {}. If the clock is wrong now, correct it. If it was wrong then, run `ourspace repair --clock` or revoke from another device on the account",
@@ -190,6 +191,9 @@ pub struct DeviceView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub approved_after: Option<String>,
+    /// The confirmation code that it needs after another device's revocation, until it has used that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answer: Option<String>,
 }
 
 /// All devices with a known grant, newest grant first.
@@ -206,12 +210,22 @@ pub fn list(home: &Home, now: Millis) -> Result<Vec<DeviceView>, DevicesError> {
         std::cmp::Reverse((grant.epoch, grant.issued_at, grant.device))
     });
     let own = OwnDevices::load(reader.private()?, identity.account)?;
-    let view = |grant: &Verified<SignedGrant>| {
-        let grant = &grant.get().grant;
+    let heads = reader.heads(identity.account)?;
+    let keys = reader.private()?.recipients_of(identity.account)?;
+    let lacks_grant = |grant: &Grant| {
+        let device = grant.device;
+        device != identity.device.address()
+            && device_trust::stayed(&heads, grant)
+            && heads.iter().all(|head| head.signer() != device)
+            && keys.iter().all(|key| key.device != device)
+    };
+    let view = |signed: &Verified<SignedGrant>| {
+        let grant = &signed.get().grant;
         let approval = (grant.epoch == epoch).then(|| own.approval(grant.device));
         let seen = own.entry(grant.device).map_or(now, |one| one.seen);
         DeviceView {
             approval,
+            answer: lacks_grant(grant).then(|| encode_answer(signed.get())),
             approved_after: (approval == Some(DeviceApproval::Pending))
                 .then(|| rfc3339(seen + device_trust::DELAY)),
             device: grant.device,

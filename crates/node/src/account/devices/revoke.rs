@@ -1,54 +1,53 @@
 //! Device revocation: the wallet signs a record for the next epoch with the feed to preserve, and
-//! reauthorizes the remaining devices.
+//! reauthorizes the remaining devices. The signed data takes effect once a source has answered (decision 0073).
 
-use crate::{
-    home::catch_up::{CatchUp, transitions},
-    identity::{
-        device_trust::{self, DeviceApproval, OwnDevices},
-        vault,
-    },
-};
+use std::collections::BTreeSet;
+
 use data_encoding::HEXLOWER;
 use ourspace_e2ee::message::Approval;
 use ourspace_protocol::{
     account::Account,
     eip712::TypedData,
+    feed::set::Changes,
     grant::{Grant, SignedGrant},
     heads::Heads,
+    host::Blob,
     limits,
     record::{Record, SignedRecord},
     signature::{Scheme, Signature},
-    time::Millis,
-    verify::{Context, KnownGrants, Verified, verify},
+    time::{MAX_MILLIS, Millis},
+    verify::{Context, KnownGrants, Verified, verify, verify_grant},
 };
-use ourspace_store::{StoreError, Writer};
+use ourspace_store::StoreError;
 use ourspace_wallet::elsewhere::{self, ElsewhereError};
 
 use super::{Consent, DeviceState, DevicesError, state};
 use crate::{
     account::{self, check_grant, draft_grant, forget, remember, sign_grant},
-    home::Home,
-    identity::Identity,
+    home::{Home, catch_up::transitions, held::Scope},
+    identity::{
+        Identity,
+        device_trust::{self, DeviceApproval, OwnDevices},
+        vault,
+    },
+    publishing::{
+        clearance::{Clearance, Heard},
+        publish::{When, publish_as},
+    },
+    waiting::{self, DeviceRevocation},
 };
 
 /// Setting key for a pending revocation: the device, and the hex-encoded record with an all-zero
 /// signature.
 const REVOCATION: &str = "node.revocation";
 
-/// The posts that a revocation preserves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Keep {
-    /// The newest, which must have synced to this device.
-    Newest,
-    /// Those on this device, even if newer ones exist.
-    AsHere,
-}
-
 /// The data that the wallet signs to revoke a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revocation {
     /// The device to revoke.
     pub device: Account,
+    /// The other devices that it ends, whose earlier revocation is still waiting.
+    leaving: Vec<Account>,
     /// The record of the next epoch, with the feed to keep.
     pub record: Record,
     /// New grants for the remaining devices, this one first.
@@ -59,11 +58,11 @@ pub struct Revocation {
 /// same draft unless something was published in between.
 pub fn draft_revocation(
     home: &Home,
-    (device, keep): (Account, Keep),
+    device: Account,
     now: Millis,
 ) -> Result<Revocation, DevicesError> {
-    let draft = draft(home, device, keep, now)?;
-    if let Some(waiting) = waiting(home, device)?
+    let draft = draft(home, device, now)?;
+    if let Some(waiting) = stored_draft(home, device)?
         && waiting.record.epoch == draft.record.epoch
         && waiting.record.root == draft.record.root
         && waiting.record.parents == draft.record.parents
@@ -95,17 +94,11 @@ pub fn draft_revocation(
 ///
 /// # Errors
 /// As [`draft_revocation`].
-pub fn may_revoke(home: &Home, options: (Account, Keep), now: Millis) -> Result<(), DevicesError> {
-    let (device, keep) = options;
-    draft(home, device, keep, now).map(drop)
+pub fn may_revoke(home: &Home, device: Account, now: Millis) -> Result<(), DevicesError> {
+    draft(home, device, now).map(drop)
 }
 
-fn draft(
-    home: &Home,
-    device: Account,
-    keep: Keep,
-    now: Millis,
-) -> Result<Revocation, DevicesError> {
+fn draft(home: &Home, device: Account, now: Millis) -> Result<Revocation, DevicesError> {
     let identity = Identity::load(home)?;
     let account = identity.account;
     let this = identity.device.address();
@@ -115,11 +108,6 @@ fn draft(
     let reader = home.store().read()?;
     let epoch = account::epoch(&reader, account)?;
     let outdated = reader.outdated(account)?.is_some();
-    if keep == Keep::Newest
-        && (outdated || !CatchUp::of(home.store().read()?.private()?).may_revoke()?)
-    {
-        return Err(DevicesError::NotWhole(device));
-    }
     let heads = reader.heads(account)?;
     let grants = reader.grants(account)?;
     let mut granted = grants.iter().map(|grant| &grant.get().grant);
@@ -156,11 +144,13 @@ fn draft(
         others
             && state(grant, epoch, now) == DeviceState::Valid
             && own.approval(grant.device) != DeviceApproval::Denied
+            && !own.leaving().contains(&grant.device)
     });
     let staying = staying.map(|grant| again(grant.device));
     let grants = std::iter::once(again(this)).chain(staying).collect();
     Ok(Revocation {
         device,
+        leaving: own.leaving().to_vec(),
         record,
         grants,
     })
@@ -176,8 +166,8 @@ fn included(heads: &Heads, this: Account, root: ourspace_protocol::dag::Cid) -> 
         .collect()
 }
 
-/// The pending revocation of `device`, if any.
-fn waiting(home: &Home, device: Account) -> Result<Option<Revocation>, DevicesError> {
+/// The draft for `device` that awaits an external wallet, if any.
+fn stored_draft(home: &Home, device: Account) -> Result<Option<Revocation>, DevicesError> {
     let reader = home.store().read()?;
     let kept: Option<(Account, String)> = reader.setting(REVOCATION)?;
     let Some((_, hex)) = kept.filter(|(of, _)| *of == device) else {
@@ -192,13 +182,16 @@ fn waiting(home: &Home, device: Account) -> Result<Option<Revocation>, DevicesEr
     let grants = account::waiting(&reader)?.into_iter();
     Ok(Some(Revocation {
         device,
+        leaving: OwnDevices::load(reader.private()?, home.account()?)?
+            .leaving()
+            .to_vec(),
         record: record.record,
         grants: grants.filter(|grant| grant.epoch == epoch).collect(),
     }))
 }
 
-/// Revokes a device with the wallet's consent. The record and this device's new grant must be
-/// signed; other devices can be renewed later. Returns the signed grants, this device's first.
+/// Revokes a device without asking any source, so only the posts on this device remain. Returns the signed
+/// grants, this device's first.
 ///
 /// # Errors
 /// [`DevicesError`]; nothing is revoked.
@@ -208,6 +201,34 @@ pub fn revoke(
     consent: Consent<'_>,
     now: Millis,
 ) -> Result<Vec<Verified<SignedGrant>>, DevicesError> {
+    let clearance = Clearance::new(Scope::Friends, Heard::Everything);
+    apply(home, &sign(revocation, consent, now)?, clearance, now)
+}
+
+/// Signs the revocation of `device` with the account key, or collects the signatures of its stored draft.
+pub(crate) fn prepare(
+    home: &Home,
+    device: Account,
+    consent: Consent<'_>,
+    now: Millis,
+) -> Result<(Revocation, DeviceRevocation), DevicesError> {
+    let current = draft(home, device, now)?;
+    let revocation = match consent {
+        Consent::Key(_) => current,
+        Consent::Signatures(_) => {
+            stored_draft(home, device)?.ok_or(DevicesError::NothingPending)?
+        }
+    };
+    let signed = sign(&revocation, consent, now)?;
+    Ok((revocation, signed))
+}
+
+/// The record and this device's new grant must be signed; other devices can be renewed later.
+fn sign(
+    revocation: &Revocation,
+    consent: Consent<'_>,
+    now: Millis,
+) -> Result<DeviceRevocation, DevicesError> {
     let record = sign_record(&revocation.record, consent, now)?;
     let mut grants = Vec::new();
     for grant in &revocation.grants {
@@ -229,47 +250,91 @@ pub fn revoke(
     if grants.first().map(|grant| grant.get().grant.device) != this {
         return Err(DevicesError::Missing("authorization of this device"));
     }
+    let others = revocation.leaving.iter().copied();
+    let others = others.filter(|device| *device != revocation.device);
+    let epoch = revocation.record.epoch;
+    Ok(DeviceRevocation {
+        devices: std::iter::once(revocation.device).chain(others).collect(),
+        record: Blob(record.get().to_bytes()),
+        grants: Vec::from_iter(grants.iter().map(|grant| Blob(grant.get().to_bytes()))),
+        vault: match consent {
+            Consent::Key(key) => Some(vault::Secret::derive(key, epoch)?),
+            Consent::Signatures(_) => None,
+        },
+        friends: BTreeSet::new(),
+    })
+}
+
+/// Begins the new epoch with the feed as it is now, and returns the grants of the devices that stay.
+pub(crate) fn apply(
+    home: &Home,
+    signed: &DeviceRevocation,
+    clearance: Clearance,
+    now: Millis,
+) -> Result<Vec<Verified<SignedGrant>>, DevicesError> {
+    let mut identity = Identity::load(home)?;
+    let own = identity.account;
+    let context = Context {
+        // It was checked against the clock when it was signed.
+        now: MAX_MILLIS,
+        highest_epoch: 0,
+    };
+    let record = verify(&signed.record.0, context, &mut KnownGrants::new())?;
+    let epoch = record.record().epoch;
+    let grants = signed.grants.iter();
+    let grants = grants.map(|grant| verify_grant(&grant.0, &mut KnownGrants::new()));
+    let mut grants = grants.collect::<Result<Vec<_>, _>>()?;
+    let this = identity.device.address();
+    let renewed = grants.iter().find(|one| one.get().grant.device == this);
+    identity.grant = renewed.ok_or(DevicesError::Superseded)?.clone();
     home.store().write(|writer| {
-        keep(writer, &record, &grants, revocation.device)?;
-        // The account key could grant it again, dated like the devices that stay.
-        let device = revocation.device;
-        let epoch = revocation.record.epoch;
-        device_trust::decide(
-            writer,
-            Approval {
-                device,
-                epoch,
-                approved: false,
-            },
-        )?;
-        match consent {
-            Consent::Key(key) => vault::unlock(writer, key, epoch),
-            Consent::Signatures(_) => Ok(()),
+        clearance.redeem(writer, Heard::Everything)?;
+        let known = OwnDevices::load(writer.private(), own)?;
+        if known.epoch >= epoch {
+            return Err(DevicesError::Superseded);
         }
+        grants.retain(|one| known.approval(one.get().grant.device) != DeviceApproval::Denied);
+        writer.put_record(&record)?;
+        for grant in &grants {
+            writer.put_grant(grant)?;
+            forget(writer, grant.get().grant.device)?;
+        }
+        for &device in &signed.devices {
+            forget(writer, device)?;
+            // The account key could grant it again, dated like the devices that stay.
+            let approved = false;
+            device_trust::decide(
+                writer,
+                Approval {
+                    device,
+                    epoch,
+                    approved,
+                },
+            )?;
+        }
+        // The local feed is the one that the revocation preserves.
+        writer.feed_is_current(own)?;
+        transitions::revoked(writer)?;
+        if writer.root(own)?.map(|root| root.cid) != Some(record.record().root) {
+            // The feed has changed since the wallet signed, so this device supersedes that version at once.
+            let includes = &[record.digest()];
+            let when = When {
+                includes,
+                ..When::at(now)
+            };
+            publish_as(writer, &identity, when, None, |_| Ok(Changes::default()))?;
+        }
+        writer.put_outgoing(&record, None)?;
+        if let Some(secret) = &signed.vault {
+            secret.store(writer, own, epoch)?;
+        }
+        waiting::remove_device_revocations(writer)?;
+        Ok(writer.remove_setting(REVOCATION)?)
     })?;
-    if let Err(error) = crate::waiting::track_all_revocations(home, now) {
+    if let Err(error) = waiting::track_all_revocations(home, now) {
         tracing::debug!(%error, "the running node will revoke the device in your communities");
     }
     Ok(grants)
-}
-
-fn keep(
-    writer: &Writer<'_>,
-    record: &Verified<SignedRecord>,
-    grants: &[Verified<SignedGrant>],
-    gone: Account,
-) -> Result<(), StoreError> {
-    writer.put_record(record)?;
-    writer.put_outgoing(record, None)?;
-    for grant in grants {
-        writer.put_grant(grant)?;
-        forget(writer, grant.get().grant.device)?;
-    }
-    forget(writer, gone)?;
-    // The local feed is the one that the revocation preserves.
-    writer.feed_is_current(record.record().account)?;
-    transitions::revoked(writer)?;
-    writer.remove_setting(REVOCATION)
 }
 
 pub(crate) fn sign_record(

@@ -6,6 +6,7 @@
 
 mod intent;
 mod perform;
+mod revocation;
 
 use std::time::Duration;
 
@@ -128,10 +129,18 @@ impl Gate<'_> {
         let feed = self.0.own_feed();
         Ok(match question.scope {
             Scope::Community(id) => self.0.communities().known(id, &question.targets)?,
-            Scope::Friends => match (feed.matters(), feed.needs_witness()) {
-                (Ok(false), _) | (_, Ok(false)) => Heard::Everything,
-                _ => Heard::Nothing,
-            },
+            Scope::Friends => {
+                let waits = match question.targets.first() {
+                    Some(lost) => feed.may_lack_work_of(*lost),
+                    None => feed
+                        .matters()
+                        .and_then(|matters| Ok(matters && feed.needs_witness()?)),
+                };
+                match waits {
+                    Ok(false) => Heard::Everything,
+                    _ => Heard::Nothing,
+                }
+            }
         })
     }
 
@@ -212,8 +221,8 @@ impl Gate<'_> {
         let is_first = self.due(scope)?.is_empty();
         let heard = match is_first {
             true if self.0.is_anyway => Heard::Everything,
-            true => clearance.heard,
-            false => Heard::Nothing,
+            true if !self.awaits_revocation(scope, &action)? => clearance.heard,
+            _ => Heard::Nothing,
         };
         match self.perform(action.clone(), Clearance::new(scope, heard), &mut stage) {
             Err(error) if is_wait(&error) => {}
@@ -255,7 +264,9 @@ impl Gate<'_> {
     /// Carries out the waiting actions of a scope in their order, as far as an answer allows.
     pub(crate) fn flush(self, clearance: Clearance) -> Result<()> {
         for one in self.due(clearance.scope)? {
-            if clearance.heard < self.needed(one.scope, &one.action)? {
+            if clearance.heard < self.needed(one.scope, &one.action)?
+                || self.awaits_revocation(one.scope, &one.action)?
+            {
                 break;
             }
             if let Err(error) = self.perform_queued(&one, clearance.heard)

@@ -60,6 +60,7 @@ impl Gate<'_> {
                 communities.edit_with(clearance, |editor| editor.apply(decision))?;
             }
             Action::Leave => communities.depart(clearance)?,
+            Action::RevokeDevice(signed) => self.revoke_device(&signed, clearance)?,
             Action::Revoke => {
                 let time = node.confirmed_time();
                 communities.edit_with(clearance, |editor| editor.revoke_due(time))?;
@@ -69,7 +70,7 @@ impl Gate<'_> {
     }
 
     /// The time at which an action is signed. Nobody watches the clock for one that has waited.
-    fn signing_time(self, clearance: Clearance) -> Millis {
+    pub(super) fn signing_time(self, clearance: Clearance) -> Millis {
         match clearance.action {
             Some(_) => self.0.safe_time(),
             None => self.0.now(),

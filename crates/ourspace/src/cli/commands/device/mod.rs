@@ -114,6 +114,13 @@ fn describe(view: &DeviceView) -> String {
         write!(text, "  (this device)").unwrap_or(());
     }
     write!(text, "\n  {}\n  {state}", view.fingerprint).unwrap_or(());
+    if let Some(code) = &view.answer {
+        write!(
+            text,
+            "\n  enter this there, with `ourspace device join --answer CODE`:\n  {code}"
+        )
+        .unwrap_or(());
+    }
     text
 }
 

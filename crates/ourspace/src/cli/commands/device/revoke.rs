@@ -5,11 +5,10 @@ use std::{fmt::Write as _, process::ExitCode};
 use clap::Args;
 use ourspace_node::{
     Home,
-    account::devices::{self, Keep, Revocation},
-    api::Intent,
+    account::devices::{self, Revocation},
+    api::{HeldItem, Intent, Sent},
 };
 use ourspace_protocol::{account::Account, time::Millis};
-use ourspace_wallet::join;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -28,13 +27,14 @@ use crate::{
   ourspace device revoke 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
   ourspace device revoke 0xf39F… --signature 0x… --signature 0x…   (external wallet)
 
-This prints a new confirmation code for each of your other devices. Enter it on that
-device with `ourspace device join --answer CODE`.")]
+The revocation keeps what the device has given to your mirror, other devices or followers. It waits
+until one of them answers. Each remaining device then needs its confirmation code, which
+`ourspace device list` shows: enter it there with `ourspace device join --answer CODE`.")]
 pub(super) struct Arguments {
     /// Address of the device to revoke
     device: String,
-    /// Use this device's copy of your feed, even if newer posts may exist elsewhere
-    #[arg(long)]
+    /// Do not wait: keep only the posts that this device has, even if newer ones may exist elsewhere
+    #[arg(long, visible_alias = "anyway")]
     as_here: bool,
     #[command(flatten)]
     wallet: WalletArgs,
@@ -58,7 +58,7 @@ pub(crate) struct Answer {
     complete: bool,
     /// The account's next epoch.
     epoch: u64,
-    /// Root of the feed version that is retained.
+    /// Root of the feed when the wallet signed. What arrived while the revocation waited is retained too.
     #[schemars(with = "ourspace_protocol::dag::Cid")]
     root: String,
     /// When the revocation was signed (Unix milliseconds).
@@ -68,38 +68,55 @@ pub(crate) struct Answer {
     /// The requests for the external wallet to sign: the revocation, then an authorization for each
     /// remaining device, starting with this one.
     requests: Vec<Request>,
+    /// Present if the wallet has signed, and the revocation waits for a source.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiting: Option<Box<HeldItem>>,
 }
 
 const LIMITS: &str = "\
 Once a node receives this revocation, it rejects anything new signed by that device, even
-if backdated. Until then, it may still accept it. Everything in your feed now is preserved;
-posts that existed only on the revoked device are lost.";
+if backdated. Everything in your feed now is preserved.";
 
 /// Revokes a device.
 pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let device = address(&arguments.device)?;
-    // A wallet's signatures are for the feed as it was when they were requested.
-    if !arguments.as_here && !arguments.wallet.has_signatures() {
-        drop(context.gated_node(Intent::Revoke(device), Anyway::default())?);
-    }
-    let home = context.open()?;
-    let now = context.signing_time()?;
-    let keep = match arguments.as_here {
-        true => Keep::AsHere,
-        false => Keep::Newest,
+    let node = match arguments.as_here {
+        true => context.signing_node()?.anyway(true),
+        false => context.gated_node(Intent::Revoke(device), Anyway::default())?,
     };
-    devices::may_revoke(&home, (device, keep), now)?;
-    let wallet = arguments.wallet.open(&home, context)?;
-    let revocation = devices::draft_revocation(&home, (device, keep), now)?;
-    match wallet.consent() {
-        None => ask(arguments, &home, &revocation, context),
-        Some(consent) => {
-            let grants = devices::revoke(&home, &revocation, consent, now)?;
-            let others = grants.iter().skip(1).map(|grant| Staying {
-                device: grant.get().grant.device,
-                answer: join::encode_answer(grant.get()),
-            });
+    let home = node.home();
+    devices::may_revoke(home, device, node.now())?;
+    let wallet = arguments.wallet.open(home, context)?;
+    let Some(consent) = wallet.consent() else {
+        let revocation = devices::draft_revocation(home, device, node.now())?;
+        return ask(arguments, home, &revocation, context);
+    };
+    match node.devices().revoke(device, consent)? {
+        (revocation, Sent::Done(())) => {
+            let others = devices::list(home, node.now())?
+                .into_iter()
+                .filter_map(|one| {
+                    Some(Staying {
+                        device: one.device,
+                        answer: one.answer?,
+                    })
+                });
             done(&revocation, others.collect(), context)
+        }
+        (revocation, Sent::Waiting(item)) => {
+            let text = format!(
+                "{device} gets nothing new from this device, and its revocation is waiting: {}\n\
+                 it goes by itself while your node runs; `ourspace held send {}` sends it now, and \
+                 keeps only the posts that are here",
+                item.problem.as_deref().or(item.waiting).unwrap_or_default(),
+                item.id
+            );
+            let value = Answer {
+                waiting: Some(item),
+                ..answer(&revocation)
+            };
+            context.output.done(&value, &text)?;
+            Ok(ExitCode::SUCCESS)
         }
     }
 }
@@ -113,6 +130,7 @@ fn answer(revocation: &Revocation) -> Answer {
         timestamp: revocation.record.timestamp,
         staying: Vec::new(),
         requests: Vec::new(),
+        waiting: None,
     }
 }
 
