@@ -76,7 +76,14 @@ fn backup_optionally_includes_media() {
         assert_eq!(made.bytes > large.len() as u64, media);
         let home = folder.path().join(format!("home-{media}"));
         let mut read = 0;
-        let restored = restore(&home, &file, (PASSWORD, NOW), &mut |bytes| read += bytes).unwrap();
+        let restored = restore(
+            &home,
+            &file,
+            (PASSWORD, NOW),
+            ourspace_node::recovery::backup::OldDevice::Kept,
+            &mut |bytes| read += bytes,
+        )
+        .unwrap();
         assert_eq!(read, fs::metadata(&file).unwrap().len());
         assert_eq!(restored.media, media);
         let home = Home::open(&home).unwrap();
@@ -105,7 +112,14 @@ fn restoring_invalid_archive_leaves_no_files() {
     sealed::seal(&mut &[0; 20_000][..], &mut sealed_file, PASSWORD).unwrap();
     fs::write(&file, sealed_file).unwrap();
     let home = folder.path().join("a/home");
-    let error = restore(&home, &file, (PASSWORD, NOW), &mut |_| {}).unwrap_err();
+    let error = restore(
+        &home,
+        &file,
+        (PASSWORD, NOW),
+        ourspace_node::recovery::backup::OldDevice::Kept,
+        &mut |_| {},
+    )
+    .unwrap_err();
     assert!(matches!(error, BackupError::Archive(_)), "{error}");
     assert_eq!(entries(&folder.path().join("a")), Vec::<PathBuf>::new());
 }
@@ -161,7 +175,7 @@ fn succession_statement_is_validated_against_record() {
     let own = recover::statement(&stranger, stranger.address(), NOW).unwrap_err();
     assert!(matches!(own, RecoverError::NotLost(_)), "{own}");
     // The phrase alone yields the same statement on every device.
-    let list = ourspace_wallet::Mnemonic::generate(Length::Twelve).unwrap();
+    let list = ourspace_wallet::Mnemonic::generate(Length::Twelve, false).unwrap();
     let statement = || recover::statement(&list.account_key().unwrap(), setup.account(), NOW);
     assert_eq!(statement().unwrap(), statement().unwrap());
     recover::keep(&setup.home, &claimed).unwrap();

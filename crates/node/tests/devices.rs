@@ -4,7 +4,7 @@ use ourspace_node::{
     Home,
     account::{
         self, GRANT_LIFE, InitError, Leftover,
-        devices::{self, Consent, DeviceState, DevicesError, Keep},
+        devices::{self, Consent, DeviceState, DevicesError},
     },
     identity::Identity,
     publishing::{
@@ -299,7 +299,7 @@ fn revoked_device_is_rejected_and_other_devices_continue() {
         post(other, at, text("from another device")).unwrap();
         tell(other, &first.home);
     }
-    let draft = |gone, at| devices::draft_revocation(&first.home, (gone, Keep::Newest), at);
+    let draft = |gone, at| devices::draft_revocation(&first.home, gone, at);
     let bad = device(&stolen);
     let this = device(&first.home);
     let error = draft(this, NOW + 9).unwrap_err();
@@ -363,11 +363,9 @@ fn redrafted_revocation_includes_newer_posts() {
     let (_folder, second) = empty();
     let answer = first.allow(&second, NOW + 1);
     devices::join(&second, &answer, None, NOW + 1).unwrap();
-    let old =
-        devices::draft_revocation(&first.home, (device(&second), Keep::Newest), NOW + 2).unwrap();
+    let old = devices::draft_revocation(&first.home, device(&second), NOW + 2).unwrap();
     first.post(NOW + 3, "meanwhile").unwrap();
-    let new =
-        devices::draft_revocation(&first.home, (device(&second), Keep::Newest), NOW + 4).unwrap();
+    let new = devices::draft_revocation(&first.home, device(&second), NOW + 4).unwrap();
     assert_ne!(old, new);
     assert_eq!(new.record.root, root(&first.home));
     assert_eq!(new.record.timestamp, NOW + 4);

@@ -1,7 +1,7 @@
 //! Encrypted posts on several devices, after a revocation, and in backups.
 
 use ourspace_node::{
-    account::devices::{self, Consent, Keep},
+    account::devices::{self, Consent},
     home::Home,
     identity::{Identity, restore_guard},
     people::friends::{FriendError, FriendState::Friends, GroupEdit},
@@ -39,7 +39,7 @@ pub(crate) fn revoke(name: &str, owner: &User, lost: &User) {
     let home = owner.home();
     let now = owner.now();
     let wallet = TestKey::named(name);
-    let plan = devices::draft_revocation(home, (device(lost), Keep::Newest), now).unwrap();
+    let plan = devices::draft_revocation(home, device(lost), now).unwrap();
     let record = sign_record(plan.record.clone(), None, &wallet).signature;
     let grants = plan.grants.iter();
     let grants = grants.map(|grant| sign_grant(grant.clone(), &wallet).signature);
@@ -243,7 +243,14 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     ada.remove(&cy);
     ada.write("friends", "after the backup", &[]);
 
-    backup::restore(&path, &file, (password, now), &mut |_| {}).unwrap();
+    backup::restore(
+        &path,
+        &file,
+        (password, now),
+        backup::OldDevice::Kept,
+        &mut |_| {},
+    )
+    .unwrap();
     let home = Home::open(&path).unwrap();
     let restored = User::of(Setup { folder, home });
     assert_eq!(restored.texts(), ["old", "from Bea"]);

@@ -17,7 +17,7 @@ use std::{
 use ourspace_node::{
     account::{
         self,
-        devices::{self, Consent, DeviceState, Keep},
+        devices::{self, Consent, DeviceState},
     },
     api::{Daemon, Node},
     home::Home,
@@ -208,7 +208,16 @@ impl World {
         self.settle();
         let new = match self.random.pick(&self.backups).filter(|_| from_backup) {
             Some(file) => open(&self.around, |path| {
-                drop(backup::restore(path, file, (PASSWORD, Clock.now()), &mut |_| {}).unwrap())
+                drop(
+                    backup::restore(
+                        path,
+                        file,
+                        (PASSWORD, Clock.now()),
+                        backup::OldDevice::Kept,
+                        &mut |_| {},
+                    )
+                    .unwrap(),
+                )
             }),
             None => from_key(&self.around, &self.keys[0], None),
         };
@@ -266,9 +275,7 @@ impl World {
         let Some((lost, is_revoked)) = self.lost.iter_mut().find(|(user, _)| is_valid(user)) else {
             return;
         };
-        let plan =
-            devices::draft_revocation(self.owner.home(), (device(lost), Keep::Newest), Clock.now())
-                .unwrap();
+        let plan = devices::draft_revocation(self.owner.home(), device(lost), Clock.now()).unwrap();
         devices::revoke(
             self.owner.home(),
             &plan,

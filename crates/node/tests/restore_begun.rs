@@ -36,7 +36,13 @@ fn sealed(folder: &Path) -> (std::path::PathBuf, ourspace_protocol::account::Acc
 }
 
 fn restore(home: &Path, file: &Path) -> Result<Restored, BackupError> {
-    backup::restore(home, file, (PASSWORD, NOW), &mut |_| {})
+    backup::restore(
+        home,
+        file,
+        (PASSWORD, NOW),
+        backup::OldDevice::Kept,
+        &mut |_| {},
+    )
 }
 
 /// Lists a directory, ignoring SQLite's side files.

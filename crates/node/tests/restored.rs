@@ -58,7 +58,14 @@ fn back_up(home: &Home, file: &Path) {
 }
 
 fn restore(file: &Path, to: &Path) -> Home {
-    backup::restore(to, file, (PASSWORD, NOW + 10), &mut |_| {}).unwrap();
+    backup::restore(
+        to,
+        file,
+        (PASSWORD, NOW + 10),
+        backup::OldDevice::Kept,
+        &mut |_| {},
+    )
+    .unwrap();
     Home::open(to).unwrap()
 }
 

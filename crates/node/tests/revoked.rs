@@ -13,7 +13,7 @@ use futures::executor::block_on;
 use ourspace_node::{
     account::{
         self, devices,
-        devices::{Consent, DevicesError, Keep, Revocation},
+        devices::{Consent, Revocation},
     },
     identity::{Identity, orphaned_posts},
     publishing::{
@@ -121,7 +121,7 @@ fn device(setup: &Setup) -> Account {
 
 /// Revokes `gone`. Returns the confirmation codes for the remaining devices.
 fn revoke(from: &Setup, gone: Account, now: Millis) -> Vec<(Account, String)> {
-    let plan = devices::draft_revocation(&from.home, (gone, Keep::Newest), now).unwrap();
+    let plan = devices::draft_revocation(&from.home, gone, now).unwrap();
     sign(from, &plan, now)
 }
 
@@ -275,17 +275,8 @@ fn revoking_without_retained_version_requires_override() {
     let answers = revoke(&phone, device(&lost), NOW + 10);
     let allowed = answer(&answers, device(&laptop));
     devices::join(&laptop.home, allowed, None, NOW + 11).unwrap();
-    let again = |keep| {
-        let options = (device(&phone), keep);
-        devices::draft_revocation(&laptop.home, options, NOW + 12)
-    };
-    let refused = again(Keep::Newest);
-    assert!(
-        matches!(refused, Err(DevicesError::NotWhole(_))),
-        "{refused:?}"
-    );
     // The phone broke before it synced with any peer.
-    let plan = again(Keep::AsHere).unwrap();
+    let plan = devices::draft_revocation(&laptop.home, device(&phone), NOW + 12).unwrap();
     assert_eq!(plan.record.epoch, 2);
     sign(&laptop, &plan, NOW + 12);
     put(&laptop, NOW + 13, vec![item(202)], &[]);

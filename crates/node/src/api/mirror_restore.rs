@@ -36,7 +36,7 @@ use crate::{
     hosting::{self, HostCall, HostError, KeptBackup, NodeAddresses, server::PUBLIC_SERVER},
     reading::read::ReadError,
     recovery::backup::{
-        Restored,
+        OldDevice, Restored,
         for_mirror::{self, Download},
         increments::Increments,
     },
@@ -71,6 +71,7 @@ pub struct MirrorRestore {
     pub device: Option<Account>,
     /// Whether to connect only through Tor.
     pub tor_only: bool,
+    pub old_device: OldDevice,
 }
 
 impl std::fmt::Debug for MirrorRestore {
@@ -125,7 +126,14 @@ impl MirrorRestore {
             let download = self.download_current(&node, chosen, above, &progress);
             (download.await?, others)
         };
-        let restored = for_mirror::restore(home, download, &self.key, &self.password, now)?;
+        let restored = for_mirror::restore(
+            home,
+            download,
+            &self.key,
+            &self.password,
+            now,
+            self.old_device,
+        )?;
         tor::restrict(&Home::open(home)?, self.tor_only)?;
         Ok((restored, others))
     }

@@ -243,7 +243,7 @@ fn resume(
     let has_keys = !["secret_key", "pair_key", "membership", "setting"]
         .into_iter()
         .any(is_lost);
-    republish::begin(&home, password, now, has_keys)?;
+    republish::begin(&home, password, now, has_keys, republish::OldDevice::Kept)?;
     if is_blank {
         let grants = home.store().read()?.grants(own)?;
         let grant = &grants.first().ok_or(RepairError::NoAccount)?.get().grant;

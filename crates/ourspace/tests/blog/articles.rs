@@ -162,7 +162,11 @@ fn a_restored_draft_keeps_its_image_and_waits_for_a_new_schedule() {
     assert_eq!(containing(&shell.folder().join("site"), b"CANARY"), [""; 0]);
     shell.run(&["backup", "backup"]).ok();
     restored
-        .run(&["restore", shell.folder().join("backup").to_str().unwrap()])
+        .run(&[
+            "restore",
+            "--keep-old-device",
+            shell.folder().join("backup").to_str().unwrap(),
+        ])
         .ok();
     let drafts = restored.json(&["drafts"]);
     schema::holds("drafts", &drafts);

@@ -3,7 +3,7 @@
 use std::{fs, path::PathBuf, sync::Mutex, thread::sleep, time::Duration};
 
 use ourspace_daemon::{Options, clock::now, runner};
-use ourspace_node::{Home, account::phrases, api::MirrorRestore};
+use ourspace_node::{Home, account::phrases, api::MirrorRestore, recovery::backup::OldDevice};
 use ourspace_platform::task::block_on;
 use ourspace_testkit::random::Random;
 use ourspace_wallet::Mnemonic;
@@ -255,6 +255,7 @@ fn a_restore_starts_again_when_the_device_replaces_its_backup() {
         mirror: Some(code(&mirror.shell)),
         device: None,
         tor_only: false,
+        old_device: OldDevice::Lost,
     };
     let mut options = Options::default();
     options.local = true;

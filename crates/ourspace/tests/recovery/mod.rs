@@ -4,6 +4,7 @@ mod catch_up;
 mod cli_backup;
 pub(crate) mod copies;
 pub(crate) mod data;
+mod lost_keys;
 mod moves;
 mod peers_clock;
 mod peers_histories;

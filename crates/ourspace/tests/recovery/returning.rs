@@ -46,7 +46,7 @@ fn revoked_device_changes_are_undone_on_remaining_devices() {
     until("it at the laptop", || has(&laptop, &ada, &["by the thief"]));
     laptop.post(&["by the owner"]);
     let gone = address(&stolen);
-    let revoked = phone.shell.json(&["device", "revoke", &gone]);
+    let revoked = phone.shell.json(&["device", "revoke", "--as-here", &gone]);
     let staying = revoked["staying"].as_array().unwrap();
     let other = address(&laptop);
     let answer = staying.iter().find(|one| one["device"] == other.as_str());
@@ -93,12 +93,7 @@ mod slow {
         std::fs::copy(file, shell.folder().join("ada.backup")).unwrap();
         shell.run(&["restore", "ada.backup"]).ok();
         shell.run(&["post", "at once"]).ok();
-        let early = shell.run(&["device", "revoke", &address(&lost)]);
-        assert!(
-            early.refused(1).contains("leave your node running"),
-            "{}",
-            early.err
-        );
+        assert_eq!(shell.json(&["held"])["items"][0]["kind"], "device");
         let restored = Node::of(shell);
         restored.dial(&ben);
         let all = ["at once", "after", "before"];
@@ -108,9 +103,12 @@ mod slow {
         let cleo = Node::new();
         cleo.follow(&ada, &ben);
         until("them at a new follower", || has(&cleo, &ada, &all));
-        until("the end of the search", || {
-            let revoked = restored.shell.run(&["device", "revoke", &address(&lost)]);
-            revoked.code == 0
+        until("the revocation", || {
+            restored
+                .shell
+                .run(&["device", "list"])
+                .ok()
+                .contains("revoked")
         });
         restored.post(&["and on"]);
         until("the newest", || {

@@ -34,6 +34,7 @@ mod devices;
 mod directory;
 mod edit;
 mod encryption;
+mod enter;
 mod error;
 mod events;
 mod feeds;
@@ -82,6 +83,7 @@ mod redirect;
 mod request;
 mod restore;
 mod restore_mirror;
+mod returning;
 mod scan;
 mod search;
 mod settings;
@@ -179,7 +181,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/preview/{hash}", get(crate::identicon::preview))
         .route(
             "/devices",
-            get(Blocking(devices::devices)).post(Blocking(devices::consent)),
+            get(Blocking(devices::devices)).post(devices::consent),
         )
         .merge(begun())
         .merge(open())
@@ -300,7 +302,8 @@ fn settings_and_access() -> Router<Arc<AppState>> {
             get(Blocking(hosts::page)).post(hosts::invite),
         )
         .route("/settings/mirror/change", post(Blocking(hosts::change)))
-        .route("/devices/ask", post(devices::ask))
+        .route("/moves/review", post(Blocking(moves::review)))
+        .route("/devices/ask", post(Blocking(devices::ask)))
         .route(
             phone_link::PATH,
             get(phone_link::offer).post(phone_link::create),

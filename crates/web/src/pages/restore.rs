@@ -33,13 +33,13 @@ use ourspace_wallet::{Mnemonic, SecretKey, fingerprint::fingerprint, keystore, m
 use serde::Deserialize;
 
 use super::{
-    beginning::{
-        Beginning, Draft, Newcomer, error_text, note_return, page, refused, wants_tor_only,
-    },
+    beginning::{Beginning, Draft, Newcomer, error_text, note_return, page, refused},
     error::PageError,
     files, phone_link,
     request::{PART_HEADER, broken, go, lead},
-    restore_mirror, scan,
+    restore_mirror,
+    returning::Returning,
+    scan,
     upload::Form,
 };
 use crate::{assets, i18n::Locale};
@@ -59,7 +59,7 @@ struct Return {
     list: String,
     /// The address of a lost account, as it was typed.
     account: String,
-    tor_only: bool,
+    returning: Returning,
 }
 
 #[derive(Template)]
@@ -119,7 +119,7 @@ impl Return {
             way,
             list: String::new(),
             account: String::new(),
-            tor_only: false,
+            returning: Returning::default(),
         }
     }
 }
@@ -128,15 +128,18 @@ impl Return {
 #[derive(Deserialize)]
 struct Lost {
     account: Option<Account>,
-    #[serde(default)]
-    tor_only: bool,
+    tor_only: Option<bool>,
 }
 
 async fn options_page(headers: HeaderMap, Query(lost): Query<Lost>) -> Response {
     page(&match lost.account {
         Some(account) => Return {
             account: account.to_string(),
-            tor_only: lost.tor_only,
+            returning: Returning {
+                tor_only: lost.tor_only,
+                asks_mode: lost.tor_only.is_some(),
+                has_old_device: false,
+            },
             ..Return::new(&headers, "recover", None)
         },
         None => Return::new(&headers, "words", None),
@@ -157,9 +160,9 @@ async fn take(
     if let Ok(form) = &form {
         form.text("list").clone_into(&mut list);
     }
-    let tor_only = form.as_ref().is_ok_and(wants_tor_only);
+    let returning = form.as_ref().map(Returning::of).unwrap_or_default();
     let again = |why| Return {
-        tor_only,
+        returning,
         list,
         ..Return::new(&headers, way, Some(why))
     };
@@ -179,12 +182,12 @@ fn no_file() -> PageError {
     PageError::known("return-no-file")
 }
 
-/// The key of a form's recovery phrase, once its new password is accepted too.
-fn account_key(form: &Form) -> Result<SecretKey, PageError> {
+/// A form's recovery phrase and its key, once its new password is accepted too.
+fn account_key(form: &Form) -> Result<(SecretKey, Mnemonic), PageError> {
     let list = Mnemonic::parse(form.text("list"));
     let list = list.map_err(|error| PageError::known("return-words-wrong").because(&error))?;
     super::password::check_new(form)?;
-    list.account_key().map_err(PageError::refused)
+    Ok((list.account_key().map_err(PageError::refused)?, list))
 }
 
 async fn take_words(
@@ -193,8 +196,9 @@ async fn take_words(
     body: Multipart,
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
-        let key = account_key(&form)?;
-        let person = Newcomer::of(&mut form)?;
+        let (key, phrase) = account_key(&form)?;
+        let mut person = Newcomer::of(&mut form)?;
+        person.tor_only = Returning::of(&form).mode(Some(&phrase))?;
         let made = beginning.make(&key, None, &person, form.text("password"), None);
         made.map_err(PageError::refused)
     };
@@ -209,10 +213,10 @@ async fn take_successor(
 ) -> Response {
     let mut page = Return::new(&headers, "recover", None);
     let draft = beginning.read(body).await.and_then(|mut form| {
-        (page.list, page.account, page.tor_only) = (
+        (page.list, page.account, page.returning) = (
             form.text("list").to_owned(),
             form.text("account").to_owned(),
-            wants_tor_only(&form),
+            Returning::of(&form),
         );
         recovery_draft(&mut form, beginning.now())
     });
@@ -258,7 +262,9 @@ fn recovery_draft(form: &mut Form, now: Millis) -> Result<Draft, PageError> {
     }
     let mut person = Newcomer::of(form)?;
     person.continues = Some((statement, until));
-    let successor = Mnemonic::generate(Length::default()).map_err(PageError::failed)?;
+    person.tor_only = Returning::of(form).mode(Some(&own))?;
+    let successor =
+        Mnemonic::generate(Length::default(), person.tor_only).map_err(PageError::failed)?;
     Ok(Draft {
         person,
         password,
@@ -281,7 +287,9 @@ async fn take_backup(
         beginning.cancel_pending()?;
         let password = form.text("password");
         let opening = (password, beginning.now());
-        let restored = backup::restore_from(beginning.home(), file, opening, &mut |_| {});
+        let old_device = Returning::of(&form).old_device();
+        let restored =
+            backup::restore_from(beginning.home(), file, opening, old_device, &mut |_| {});
         Ok(restored.map(drop)?)
     };
     take(beginning, headers, body, "backup", step).await
@@ -294,10 +302,18 @@ async fn take_phrase_backup(
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
         let (file, _) = form.files.pop().ok_or_else(no_file)?;
-        let key = account_key(&form)?;
+        let (key, _) = account_key(&form)?;
+        let old_device = Returning::of(&form).old_device();
         beginning.cancel_pending()?;
         let password = form.text("password");
-        for_phrase::restore(beginning.home(), file, &key, password, beginning.now())?;
+        for_phrase::restore(
+            beginning.home(),
+            file,
+            &key,
+            password,
+            beginning.now(),
+            old_device,
+        )?;
         Ok(())
     };
     take(beginning, headers, body, "file", step).await
@@ -314,7 +330,8 @@ async fn take_key(
         file.take(KEY_BYTES).read_to_end(&mut json)?;
         let password = form.text("password").to_owned();
         let key = keystore::decrypt(&json, &password)?;
-        let person = Newcomer::of(&mut form)?;
+        let mut person = Newcomer::of(&mut form)?;
+        person.tor_only = Returning::of(&form).mode(None)?;
         let made = beginning.make(&key, None, &person, &password, None);
         made.map_err(PageError::refused)
     };

@@ -15,8 +15,9 @@ use ourspace_node::{
 use ourspace_wallet::Mnemonic;
 
 use super::{
-    beginning::{Beginning, error_text, page, refused, wants_tor_only},
+    beginning::{Beginning, error_text, page, refused},
     error::PageError,
+    returning::Returning,
     upload::Form,
 };
 use crate::{assets, i18n::Locale};
@@ -30,7 +31,7 @@ struct Page {
     /// The phrase and the mirror, as they were typed.
     list: String,
     mirror: String,
-    tor_only: bool,
+    returning: Returning,
     choices: Vec<KeptBackup>,
 }
 
@@ -42,7 +43,7 @@ impl Page {
             error,
             list: String::new(),
             mirror: String::new(),
-            tor_only: false,
+            returning: Returning::default(),
             choices: Vec::new(),
         }
     }
@@ -65,7 +66,7 @@ pub(super) async fn restore(
     let again = Page {
         list: form.text("list").to_owned(),
         mirror: form.text("mirror").to_owned(),
-        tor_only: wants_tor_only(&form),
+        returning: Returning::of(&form),
         ..Page::new(words, None)
     };
     let choices = Arc::new(OnceLock::new());
@@ -96,12 +97,14 @@ async fn run(
         return Err(PageError::known("start-no-password"));
     }
     super::password::check_new(form)?;
+    let returning = Returning::of(form);
     let restore = MirrorRestore {
         key: phrase.account_key().map_err(PageError::refused)?,
         password: form.text("password").to_owned().into(),
         mirror: Some(form.text("mirror").trim().to_owned()).filter(|text| !text.is_empty()),
         device: form.text("device").parse().ok(),
-        tor_only: wants_tor_only(form),
+        tor_only: returning.mode(Some(&phrase))?,
+        old_device: returning.old_device(),
     };
     beginning.cancel_pending()?;
     let runner = beginning.runner.clone().ok_or(HostError::NotRunning)?;

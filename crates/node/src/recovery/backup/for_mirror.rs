@@ -142,6 +142,7 @@ pub(crate) fn restore(
     key: &SecretKey,
     password: &str,
     now: Millis,
+    old_device: super::OldDevice,
 ) -> Result<Restored, BackupError> {
     if !has_hash(&mut file, &descriptor).map_err(SealError::Read)? {
         return Err(BackupError::Archive(
@@ -154,7 +155,7 @@ pub(crate) fn restore(
         key,
         increments: Some(increments),
     };
-    restore_with(home, password, Some(unlocked), now, |writer| {
+    restore_with(home, password, Some(unlocked), now, old_device, |writer| {
         decrypt(&mut file, &descriptor, key, writer)
     })
 }

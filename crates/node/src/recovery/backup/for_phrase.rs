@@ -126,6 +126,7 @@ pub fn restore(
     key: &SecretKey,
     password: &str,
     now: Millis,
+    old_device: super::OldDevice,
 ) -> Result<Restored> {
     let (descriptor, account) = read_header(&file)?;
     if account != key.address() {
@@ -145,6 +146,7 @@ pub fn restore(
         password,
         Some(unlocked),
         now,
+        old_device,
         |writer| for_mirror::decrypt(&mut file, &descriptor, key, writer),
     )?)
 }

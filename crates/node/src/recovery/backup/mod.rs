@@ -43,6 +43,7 @@ use crate::publishing::verify;
 
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
 pub use increments::index as index_increments;
+pub use republish::OldDevice;
 pub use restore::{Restored, restore, restore_from};
 
 /// The archive format of an unencrypted data directory, and that of an encrypted one.
@@ -87,6 +88,12 @@ const KEY_BYTES: u64 = 64 * 1024;
 /// A backup or restore failed. Nothing was left behind.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
+    /// The revocation of the backup's device could not be signed.
+    #[error("the old device cannot be revoked: {0}")]
+    Revocation(Box<crate::account::devices::DevicesError>),
+    /// A browser cannot connect through Tor.
+    #[error("this account is Tor-only, so restore it on a computer")]
+    TorOnly,
     #[error(transparent)]
     Home(#[from] HomeError),
     #[error(transparent)]

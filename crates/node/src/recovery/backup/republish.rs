@@ -6,36 +6,56 @@
 //! feeds are then shown, and merged when they meet. Otherwise it keeps the old key and is marked as
 //! behind until it has searched for what that key signed.
 
-use crate::home::{catch_up::transitions, copies, held};
-use crate::{
-    communities::ledger,
-    identity::{device_trust, grant_of, vault},
-    messages::KNOWN_DEVICES,
-};
-use ourspace_protocol::account::Account;
-use std::fs;
+use std::{collections::BTreeSet, fs};
 
+use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{
+    account::Account,
     limits,
     time::{MAX_MILLIS, Millis},
 };
-use ourspace_wallet::{KeystoreError, device, keystore};
+use ourspace_store::{StoreError, Writer};
+use ourspace_wallet::{KeystoreError, SecretKey, device, keystore};
 
 use super::BackupError;
 use crate::{
-    account::{self, draft_grant, sign_grant},
-    home::{FORMER_DEVICE_KEY, Home},
-    identity::restore_guard::Behind,
+    account::{
+        self,
+        devices::{self, Consent, DevicesError},
+        draft_grant, sign_grant,
+    },
+    communities::ledger,
+    home::{
+        FORMER_DEVICE_KEY, Home,
+        catch_up::transitions,
+        copies,
+        held::{self, Scope},
+    },
+    identity::{device_trust, grant_of, restore_guard::Behind, vault},
+    messages::KNOWN_DEVICES,
+    people::friends::roster::Roster,
+    waiting::{self, Action, DeviceRevocation},
 };
 
+/// What becomes of the device that made a restored backup.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum OldDevice {
+    /// It is revoked once the new device has caught up.
+    #[default]
+    Lost,
+    /// The user still has it.
+    Kept,
+}
+
 /// Lets a data directory that was just restored publish again. Its friends stay unconfirmed until it
-/// has read the later changes, which it can only if it `has_keys`.
+/// has read the later changes, which it can only if it `has_keys`. Returns the device that it will revoke.
 pub(crate) fn begin(
     home: &Home,
     password: Option<&str>,
     now: Millis,
     has_keys: bool,
-) -> Result<(), BackupError> {
+    old_device: OldDevice,
+) -> Result<Option<Account>, BackupError> {
     let address = || {
         device::load(&home.device_path())
             .map(|key| key.address())
@@ -44,12 +64,14 @@ pub(crate) fn begin(
     let own = home.account()?;
     let before = address()?;
     let grant = grant_of(home, own, before)?.map(|one| one.get().grant.clone());
-    let behind = match password.map_or(Ok(false), |password| allow_anew(home, password, now))? {
-        true => Behind::Others,
-        false => Behind::Own,
+    let wallet = password.map_or(Ok(None), |password| allow_anew(home, password, now))?;
+    let behind = match wallet {
+        Some(_) => Behind::Others,
+        None => Behind::Own,
     };
     let this = address()?;
-    Ok(home.store().write(|writer| {
+    let friends = confirmed_memberships(home, own)?;
+    home.store().write(|writer| {
         device_trust::begin(writer, own, this)?;
         let mut others: Vec<Account> = writer
             .private()
@@ -69,17 +91,45 @@ pub(crate) fn begin(
         copies::note_rollback(writer)?;
         held::hold(writer, own, MAX_MILLIS)?;
         writer.remove_setting(copies::FINGERPRINT)
-    })?)
+    })?;
+    let Some(wallet) = wallet.filter(|_| old_device == OldDevice::Lost) else {
+        return Ok(None);
+    };
+    let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
+    let signed = match devices::prepare_revocation(home, before, Consent::Key(&wallet), now) {
+        Ok((_, signed)) => DeviceRevocation { friends, ..signed },
+        Err(DevicesError::RevokedAlready(_) | DevicesError::Unknown(_)) => return Ok(None),
+        Err(error) => return Err(BackupError::Revocation(Box::new(error))),
+    };
+    let action = Action::RevokeDevice(Box::new(signed));
+    let queue = |writer: &Writer<'_>| waiting::push(writer, own, Scope::Friends, action, None, now);
+    home.store().write(queue).map_err(|error| wrong(&error))?;
+    Ok(Some(before))
+}
+
+/// The memberships that the backup's device trusted, each with its version.
+fn confirmed_memberships(
+    home: &Home,
+    own: Account,
+) -> Result<BTreeSet<(Account, AudienceId, Millis)>, StoreError> {
+    let reader = home.store().read()?;
+    let roster = Roster::load(reader.private()?, own)?;
+    let all = roster.accounts().into_keys();
+    let all = all.flat_map(|account| roster.memberships_of(account));
+    let confirmed = all.filter(|one| roster.is_confirmed(one));
+    Ok(confirmed
+        .map(|one| (one.account, one.audience, one.changed))
+        .collect())
 }
 
 /// Creates and authorizes a new device key, if the account key is available and the device limit
-/// allows it. Returns whether it did.
-fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupError> {
+/// allows it. Returns the account key if it did.
+fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<Option<SecretKey>, BackupError> {
     let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
     let path = home.keystore_path();
     let wallet = match path.exists().then(|| keystore::open(&path, password)) {
         Some(Ok(wallet)) => wallet,
-        None | Some(Err(KeystoreError::WrongPassword)) => return Ok(false),
+        None | Some(Err(KeystoreError::WrongPassword)) => return Ok(None),
         Some(Err(error)) => return Err(wrong(&error)),
     };
     let reader = home.store().read()?;
@@ -90,7 +140,7 @@ fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupEr
     let valid = grants.iter().map(|grant| &grant.get().grant);
     let valid = valid.filter(|grant| grant.epoch == epoch && grant.expires_at >= now);
     if valid.count() >= limits::SIGNERS {
-        return Ok(false);
+        return Ok(None);
     }
     let successor = account::commitment(&home.store().read()?, account)?;
     let device = home.device_path();
@@ -104,5 +154,5 @@ fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupEr
         writer.put_grant(&grant)?;
         vault::unlock(writer, &wallet, epoch)
     })?;
-    Ok(true)
+    Ok(Some(wallet))
 }

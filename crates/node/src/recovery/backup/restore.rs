@@ -8,6 +8,7 @@ use std::{
 };
 
 use ourspace_platform::{
+    IN_BROWSER,
     at_rest::{Header, Phase},
     fs::{create_private_dir, private_file, rename, rename_locked},
 };
@@ -20,7 +21,10 @@ use ourspace_wallet::{SecretKey, backup as sealed, device, keystore, successor::
 
 use super::{
     BackupError, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, MAX_ENTRIES, Manifest, VERSION,
-    increments::Increments, pipe, republish, sync_folder,
+    increments::Increments,
+    pipe,
+    republish::{self, OldDevice},
+    sync_folder,
 };
 use crate::{
     account::{self, Place},
@@ -36,13 +40,15 @@ pub struct Restored {
     pub created: String,
     /// Whether the backup included media.
     pub media: bool,
+    /// The device that made the backup, if this one revokes it once it has caught up.
+    pub revokes: Option<Account>,
 }
 
 /// Restores a backup into `home`, which must be missing, empty, or an interrupted setup with
 /// nothing to lose (which is replaced).
 ///
-/// If the backup has the account key, the restored node becomes a new device, and the original
-/// machine can keep running. Otherwise it reuses the device key and [may not
+/// If the backup has the account key, the restored node becomes a new device, which revokes a lost
+/// `old_device`. Otherwise it reuses the device key and [may not
 /// publish](crate::identity::restore_guard) immediately.
 ///
 /// `progress` receives the number of bytes read from the file.
@@ -53,11 +59,12 @@ pub fn restore(
     home: &Path,
     file: &Path,
     (password, now): (&str, Millis),
+    old_device: OldDevice,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<Restored, BackupError> {
     check_free(home)?;
     let source = File::open(file).map_err(BackupError::file("open", file))?;
-    restore_from(home, source, (password, now), progress)
+    restore_from(home, source, (password, now), old_device, progress)
 }
 
 /// Like [`restore`], from an open reader.
@@ -68,9 +75,10 @@ pub fn restore_from(
     home: &Path,
     mut source: impl Read + Send,
     (password, now): (&str, Millis),
+    old_device: OldDevice,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<Restored, BackupError> {
-    restore_with(home, password, None, now, |mut writer| {
+    restore_with(home, password, None, now, old_device, |mut writer| {
         let mut counted = super::Counted {
             from: &mut source,
             told: |read| progress(read),
@@ -92,6 +100,7 @@ pub(super) fn restore_with(
     password: &str,
     by_key: Option<ByAccountKey<'_>>,
     now: Millis,
+    old_device: OldDevice,
     decrypt: impl FnOnce(&mut dyn io::Write) -> Result<(), BackupError> + Send,
 ) -> Result<Restored, BackupError> {
     check_free(home)?;
@@ -130,11 +139,14 @@ pub(super) fn restore_with(
         manifest.created = increments.created().map_or(manifest.created, rfc3339);
     }
     let restored = check(&location, &manifest)?;
+    if IN_BROWSER && restored.is_tor_only()? {
+        return Err(BackupError::TorOnly);
+    }
     account::encryption::rewrap(&restored, password)?;
     if account_key.is_some() {
         account::encryption::finish(&restored)?;
     }
-    republish::begin(&restored, Some(password), now, true)?;
+    let revokes = republish::begin(&restored, Some(password), now, true, old_device)?;
     let saved = parse_rfc3339(&manifest.created).unwrap_or(now);
     restored
         .store()
@@ -148,6 +160,7 @@ pub(super) fn restore_with(
         account: manifest.account,
         created: manifest.created,
         media: manifest.media,
+        revokes,
     })
 }
 

@@ -10,7 +10,7 @@ use clap::Args;
 use ourspace_node::{
     Home, account,
     identity::{restore_guard, restore_guard::Behind},
-    recovery::backup::{self, Options, for_phrase},
+    recovery::backup::{self, OldDevice, Options, for_phrase},
 };
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
@@ -18,7 +18,7 @@ use serde::Serialize;
 
 use super::{Outcome, restore_mirror::FromMirror};
 use crate::{
-    cli::{context::Context, password::PasswordArgs},
+    cli::{context::Context, password::PasswordArgs, prompt},
     failure::Failure,
 };
 use ourspace_node::home::disk::{self, Need};
@@ -51,17 +51,33 @@ pub(crate) struct Arguments {
   ourspace restore --mnemonic - phone.backup   # a file from a phone, or from `backup --for-phrase`
   ourspace restore --mnemonic -   # from your mirror, with the recovery phrase and a new password
 
-The data directory must be new or empty. If your account key is in an external wallet, this
+The data directory must be new or empty. Once it has caught up, this computer revokes the device
+that made the backup, unless you still have that and pass --keep-old-device. If your account key is in an external wallet, this
 computer reuses the backup's device key: don't keep using the computer that made the backup.
 To use two computers, link the second one with `ourspace device join`.")]
 pub(crate) struct RestoreArguments {
     /// Backup file to restore
     #[arg(required_unless_present = "mnemonic")]
     file: Option<PathBuf>,
+    /// You still have the device that made the backup, so do not revoke it
+    #[arg(long)]
+    keep_old_device: bool,
     #[command(flatten)]
     mirror: FromMirror,
     #[command(flatten)]
     password: PasswordArgs,
+}
+
+impl RestoreArguments {
+    fn old_device(&self, context: &Context) -> Result<OldDevice, Failure> {
+        let question = "Do you still use the device that made the backup? If not, it is revoked.";
+        let is_kept = self.keep_old_device || context.can_ask() && prompt::yes(question)?;
+        Ok(if is_kept {
+            OldDevice::Kept
+        } else {
+            OldDevice::Lost
+        })
+    }
 }
 
 /// `spec/schemas/backup.json`.
@@ -89,6 +105,8 @@ pub(super) struct RestoreAnswer {
     created: String,
     /// Whether the backup included media.
     media: bool,
+    /// The device that made the backup, if this one revokes it once it has caught up.
+    revokes: Option<Account>,
 }
 
 fn save_with_password(
@@ -149,14 +167,17 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcome {
-    let restored = match arguments.mirror.file(arguments.file.as_deref())? {
-        Some(file) if arguments.mirror.has_phrase() => {
-            arguments
-                .mirror
-                .restore_file(file, &arguments.password, context)?
+    let RestoreArguments {
+        mirror, password, ..
+    } = arguments;
+    let file = mirror.file(arguments.file.as_deref())?;
+    let old_device = arguments.old_device(context)?;
+    let restored = match file {
+        Some(file) if mirror.has_phrase() => {
+            mirror.restore_file(file, password, old_device, context)?
         }
-        Some(file) => restore_file(file, &arguments.password, context)?,
-        None => arguments.mirror.restore(&arguments.password, context)?,
+        Some(file) => restore_file(file, password, old_device, context)?,
+        None => mirror.restore(password, old_device, context)?,
     };
     let home = context.open_reader()?;
     let grant = account::whoami(&home, context.now()?)?.grant;
@@ -172,6 +193,7 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
         home: context.home.clone(),
         created: restored.created,
         media: restored.media,
+        revokes: restored.revokes,
     };
     let media = value.media;
     context.output.answer(&value, text)?;
@@ -187,11 +209,14 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
              they share a device key. Start the node (`ourspace`) to sync posts published after \
              the backup. Publishing is paused until then, so that none of them are lost."
         }
+        false if value.revokes.is_some() => {
+            "This computer is now a new device on your account. Start the node (`ourspace`) to \
+             sync posts published after the backup. It then revokes the device that made the \
+             backup; `ourspace held` shows that, and can discard it."
+        }
         false => {
             "This computer is now a new device on your account. Start the node (`ourspace`) to \
-             sync posts published after the backup. If you lost the computer that made the \
-             backup, revoke it after syncing: `ourspace device list`, then `ourspace device \
-             revoke ADDRESS`."
+             sync posts published after the backup."
         }
     };
     context.output.say(advice);
@@ -207,6 +232,7 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
 fn restore_file(
     file: &Path,
     password: &PasswordArgs,
+    old_device: OldDevice,
     context: &Context,
 ) -> Result<backup::Restored, Failure> {
     // Reading from a pipe would consume its first bytes.
@@ -224,7 +250,7 @@ fn restore_file(
     let size = fs::metadata(file).map_or(0, |file| file.len());
     let bar = context.output.progress(size, "restoring");
     let opening = (password.as_str(), context.now()?);
-    let restored = backup::restore(&context.home, file, opening, &mut |read| {
+    let restored = backup::restore(&context.home, file, opening, old_device, &mut |read| {
         bar.inc(read);
     })?;
     bar.finish_and_clear();

@@ -6,13 +6,13 @@ use clap::Args;
 use ourspace_daemon::{Options, net::is_local_mode};
 use ourspace_node::{
     api::MirrorRestore,
-    recovery::backup::{Restored, for_phrase},
+    recovery::backup::{OldDevice, Restored, for_phrase},
     sync::tor,
 };
 use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
-use super::init::source;
+use super::init::{mode::Mode, source};
 use crate::{
     cli::{context::Context, parse, password::PasswordArgs, secret_arg::SecretArg},
     failure::Failure,
@@ -40,9 +40,8 @@ pub(super) struct FromMirror {
     /// Only search this computer
     #[arg(long, requires = "mnemonic")]
     local: bool,
-    /// Send nothing outside Tor, now or later
-    #[arg(long, requires = "mnemonic")]
-    tor_only: bool,
+    #[command(flatten)]
+    mode: Mode,
 }
 
 impl FromMirror {
@@ -53,6 +52,9 @@ impl FromMirror {
             Some(_) if self.mirror.is_some() || self.device.is_some() || !self.peers.is_empty() => {
                 Err(Failure::usage("give either a backup file or a mirror"))
             }
+            Some(_) if self.mode.tor_only && !self.has_phrase() => Err(Failure::usage(
+                "--tor-only needs --mnemonic; a backup file keeps its mode",
+            )),
             // The argument is not repeated, because it may be the phrase.
             Some(path) if self.has_phrase() && !path.is_file() => Err(Failure::usage(
                 "there is no such backup file; the phrase is read from standard input",
@@ -70,11 +72,12 @@ impl FromMirror {
         &self,
         path: &Path,
         password: &PasswordArgs,
+        old_device: OldDevice,
         context: &Context,
     ) -> Result<Restored, Failure> {
         // A wrong file is refused before the phrase is asked for.
         for_phrase::read_header(File::open(path)?)?;
-        let key = source::account_key(context)?;
+        let key = source::account_key(context)?.key;
         let password = password.new_password(context, PASSWORD_PROMPT)?;
         let restored = for_phrase::restore(
             &context.home,
@@ -82,22 +85,26 @@ impl FromMirror {
             &key,
             &password,
             context.now()?,
+            old_device,
         )?;
-        tor::restrict(&context.open()?, self.tor_only)?;
+        tor::restrict(&context.open()?, self.mode.tor_only)?;
         Ok(restored)
     }
 
     pub(super) fn restore(
         &self,
         password: &PasswordArgs,
+        old_device: OldDevice,
         context: &Context,
     ) -> Result<Restored, Failure> {
+        let phrase = source::account_key(context)?;
         let restore = MirrorRestore {
-            key: source::account_key(context)?,
+            tor_only: self.mode.resolve(phrase.tor_only, context.can_ask())?,
+            key: phrase.key,
             password: password.new_password(context, PASSWORD_PROMPT)?,
             mirror: self.mirror.clone(),
             device: self.device,
-            tor_only: self.tor_only,
+            old_device,
         };
         let mut options = Options::default();
         options.program.clone_from(&context.program);
