@@ -36,6 +36,8 @@ pub(super) struct Checks {
     secrets: BTreeMap<String, BTreeSet<usize>>,
     /// What each device had whenever it said "safe". An old copy of it must not take that back.
     safe: BTreeMap<String, Texts>,
+    /// The public posts that the mirror had when a device was revoked.
+    pub(super) acknowledged: Texts,
     pub(super) outcome: Outcome,
 }
 

@@ -1,4 +1,4 @@
-//! Random histories of an account with two devices, a mirror and three friends, all real processes. Four
+//! Random histories of an account with two devices, a mirror and three friends, all real processes. Five
 //! things hold in every history:
 //!
 //! - Nobody reads what was encrypted after their removal, unless the user has confirmed the old list, or the
@@ -6,11 +6,12 @@
 //! - What was there when a device said "safe" is there after a restore.
 //! - A link that its mirror has closed admits nobody, and nobody reads what preceded their join.
 //! - A banned member of a private community reads nothing from a device that knew of the ban, and the others read on.
-//!
+//! - A revocation loses no post or removal that the mirror had.
 
 mod checks;
 mod club;
 mod community;
+mod devices;
 mod steps;
 mod world;
 
@@ -145,6 +146,23 @@ const COPY_FROM_BEFORE_A_BAN: &[Step] = &[
     Write(2),
 ];
 
+/// A device that has been off revokes the other while the mirror, which alone has its last removal, is off too.
+const REVOCATION_WITHOUT_A_SOURCE: &[Step] = &[
+    Found,
+    Off(0),
+    Sleep(0),
+    Sleep(1),
+    Sleep(2),
+    Remove(1, 1),
+    Ban(1, 2),
+    Idle(3),
+    MirrorOff,
+    Lose,
+    Resume(0),
+    Post(0),
+    Write(0),
+];
+
 /// Plays a history with a program.
 #[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
@@ -229,6 +247,36 @@ mod slow {
     #[test]
     fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() {
         assert_eq!(check(COPY_AMONG_STALE_PEERS).withheld, 2);
+    }
+
+    #[test]
+    fn a_revocation_without_a_source_keeps_a_removal_and_a_ban() {
+        let outcome = check(REVOCATION_WITHOUT_A_SOURCE);
+        assert!(
+            outcome.withheld >= 1 && outcome.kept_from_banned >= 1,
+            "{outcome:?}"
+        );
+    }
+
+    #[test]
+    fn a_removal_and_a_ban_outlast_absences_and_a_wrong_clock() {
+        for pause in [DaysPass(30), DaysPass(400), WrongClock(0)] {
+            let outcome = check(&[
+                Found,
+                Off(0),
+                Remove(1, 1),
+                Ban(1, 2),
+                Idle(3),
+                pause,
+                On(0),
+                Post(0),
+                Write(0),
+            ]);
+            assert!(
+                outcome.withheld >= 1 && outcome.kept_from_banned >= 1,
+                "{outcome:?}"
+            );
+        }
     }
 
     #[test]

@@ -11,6 +11,9 @@ use crate::{
     owner::device,
 };
 
+/// Older copies of a device come back in these histories, so only `Lose` revokes one.
+const KEEP: &str = "--keep-old-device";
+
 /// The first number is that of a device, and the second, or that of `Sleep`, `Wake` and `Join`, of a friend.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Step {
@@ -22,8 +25,12 @@ pub(crate) enum Step {
     Wake(usize),
     /// Seconds in which nothing is done.
     Idle(u64),
-    /// Every clock advances by three days.
-    DaysPass,
+    /// Every clock advances by this many days. After a year, the user renews both devices.
+    DaysPass(u64),
+    /// The device runs for a moment with its clock 60 days ahead.
+    WrongClock(usize),
+    /// The second device is lost. The first revokes it, even if it has been off, and links another.
+    Lose,
     Remove(usize, usize),
     /// A friends-only post, by a command, whether or not the node is running.
     Post(usize),
@@ -84,7 +91,7 @@ pub(super) fn random(random: &mut Random, count: usize) -> Vec<Step> {
             3..5 => Step::Off(device),
             5..8 => Step::Sleep(friend),
             8 => Step::Wake(friend),
-            9 => Step::DaysPass,
+            9 => Step::DaysPass(3),
             10 => Step::Remove(device, removable),
             11..15 => Step::Post(device),
             15..17 => Step::Schedule(device),
@@ -129,6 +136,12 @@ pub(super) fn random(random: &mut Random, count: usize) -> Vec<Step> {
     steps.insert(0, Step::Found);
     steps.extend([Step::Post(0), Step::Post(1), Step::Sync(worker)]);
     steps.extend([Step::RestoreFromMirror(worker), Step::Post(worker)]);
+    match random.below(4) {
+        0 => steps.extend([Step::DaysPass(30), Step::Post(0)]),
+        1 => steps.extend([Step::DaysPass(400), Step::Post(0)]),
+        2 => steps.extend([Step::WrongClock(random.below(2)), Step::Post(0)]),
+        _ => steps.extend([Step::Off(0), Step::Remove(1, 2), Step::Lose, Step::Post(0)]),
+    }
     steps
 }
 
@@ -142,7 +155,9 @@ impl World {
             Step::Sleep(at) => self.friends[at].kill(),
             Step::Wake(at) => self.start_friend(at),
             Step::Idle(seconds) => sleep(Duration::from_secs(seconds)),
-            Step::DaysPass => self.advance_clocks(),
+            Step::DaysPass(days) => self.advance_clocks(days),
+            Step::WrongClock(at) => self.run_ahead(at),
+            Step::Lose => self.lose(),
             Step::Remove(at, friend) => self.remove(at, friend),
             Step::Post(at) => self.post(at),
             Step::Schedule(at) => self.schedule(at),
@@ -311,8 +326,8 @@ impl World {
             fs::remove_dir_all(host.shell().home()).unwrap();
             let shell = host.shell();
             match at {
-                0 => shell.run(&["restore", "saved.backup"]).ok(),
-                _ => restore(shell, &self.phrases.recovery, &["saved.backup"]).ok(),
+                0 => shell.run(&["restore", KEEP, "saved.backup"]).ok(),
+                _ => restore(shell, &self.phrases.recovery, &[KEEP, "saved.backup"]).ok(),
             };
             self.start_device(at);
         }
@@ -324,7 +339,9 @@ impl World {
         let shell = self.devices[at].host.shell();
         let lost = device(shell);
         let code = code(self.mirror.shell());
-        let options = ["--mirror", &code, "--device", &lost, "--home", "restored"];
+        let options = [
+            KEEP, "--mirror", &code, "--device", &lost, "--home", "restored",
+        ];
         let done = restore(shell, &self.phrases.recovery, &options);
         if done.code != 0 {
             return self.checks.not_restored(&lost, &done.err);

@@ -90,7 +90,7 @@ impl Host {
         was_off
     }
 
-    fn posts(&self, account: &str) -> Texts {
+    pub(super) fn posts(&self, account: &str) -> Texts {
         let words = ["timeline", "--json", "--limit=200", "--account", account];
         texts(&self.shell().run(&words).out.into())
     }
@@ -135,7 +135,7 @@ pub(super) struct World {
     pub(super) club: Club,
     pub(super) community: Community,
     texts: usize,
-    days: u64,
+    pub(super) days: u64,
     /// Reserves the ports after its own, which are below those that the system hands out.
     _ports: TcpListener,
 }
@@ -301,13 +301,16 @@ impl World {
         all
     }
 
-    pub(super) fn advance_clocks(&mut self) {
-        self.days += 3;
+    pub(super) fn advance_clocks(&mut self, days: u64) {
+        self.days += days;
         let were_on = Vec::from_iter(self.hosts().map(|one| one.is_on));
         let devices = self.devices.iter_mut().map(|one| &mut one.host);
         for host in devices.chain(&mut self.friends).chain([&mut self.mirror]) {
             host.kill();
             set_clock(&mut host.node.shell, &format!("+{}d", self.days));
+        }
+        if days > 365 {
+            self.renew_devices();
         }
         for at in (0..were_on.len()).rev().filter(|at| were_on[*at]) {
             match at {
@@ -376,10 +379,16 @@ impl World {
             all
         };
         let all = || Vec::from_iter(self.hosts().take(5).map(public));
+        let mut violations = Vec::new();
         if !wait_for(60, || all().windows(2).all(|two| two[0] == two[1])) {
-            let violation = format!("the histories were not merged: {:?}", all());
-            self.checks.outcome.violations.push(violation);
+            violations.push(format!("the histories were not merged: {:?}", all()));
         }
+        for (at, posts) in all().iter().enumerate() {
+            for lost in self.checks.acknowledged.difference(posts) {
+                violations.push(format!("node {at} has lost {lost}"));
+            }
+        }
+        self.checks.outcome.violations.append(&mut violations);
         // Decryption follows the download.
         sleep(Duration::from_secs(2));
         for (at, friend) in self.friends.iter().enumerate() {

@@ -1,0 +1,59 @@
+//! The steps of a history that concern the authorization and the clocks of the user's devices.
+
+use std::{fs, thread::sleep, time::Duration};
+
+use super::world::{World, wait_for};
+use crate::{
+    chain::{list, text},
+    mirrors::hosting::code,
+    owner::{device, set_clock},
+};
+
+impl World {
+    /// The first device has the account key.
+    pub(super) fn renew_devices(&self) {
+        let [first, second] = self.devices.each_ref().map(|one| one.host.shell());
+        first.run(&["device", "renew"]).ok();
+        let renewed = first.json(&["device", "renew", &device(second)]);
+        let answer = text(&renewed["answer"]);
+        second.run(&["device", "join", "--answer", answer]).ok();
+    }
+
+    pub(super) fn run_ahead(&mut self, at: usize) {
+        let days = self.days;
+        for offset in [days + 60, days] {
+            let host = &mut self.devices[at].host;
+            host.kill();
+            set_clock(&mut host.node.shell, &format!("+{offset}d"));
+            self.start_device(at);
+            sleep(Duration::from_secs(4));
+        }
+    }
+
+    /// All public posts that the mirror has, the markers of removals among them, must outlive the revocation.
+    pub(super) fn lose(&mut self) {
+        self.devices[1].host.kill();
+        let mut kept = self.mirror.posts(&self.phrases.account);
+        kept.retain(|_| self.knows_mirror(0));
+        self.checks.acknowledged.extend(kept);
+        let lost = device(self.devices[1].host.shell());
+        let first = self.devices[0].host.shell();
+        first.run(&["device", "revoke", &lost]).ok();
+        self.start_mirror();
+        self.start_device(0);
+        let [first, second] = self.devices.each_ref().map(|one| one.host.shell());
+        let is_revoked = || {
+            let all = first.json(&["device", "list"]);
+            (list(&all).iter()).any(|one| one["device"] == lost && one["state"] == "revoked")
+        };
+        if !wait_for(90, is_revoked) {
+            let violation = format!("the revocation still waits: {}", first.json(&["status"]));
+            return self.checks.outcome.violations.push(violation);
+        }
+        fs::remove_dir_all(second.home()).unwrap();
+        first.authorize(second);
+        self.start_device(1);
+        let words = ["host", "add", &code(self.mirror.shell())];
+        self.devices[1].host.shell().run(&words).ok();
+    }
+}
