@@ -179,7 +179,15 @@ fn released() -> Result<PathBuf> {
 pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
     let released = released()?;
-    succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace", "--example", "lab"]))?;
+    succeed(run::cargo().args([
+        "build",
+        "--locked",
+        "--workspace",
+        "--bin",
+        "ourspace",
+        "--example",
+        "lab",
+    ]))?;
     debian::require(debian::WEBKIT)?;
     let mut node = command("sh");
     Peers::install(Tier::Full)?.lend(&mut node)?;
