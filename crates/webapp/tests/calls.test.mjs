@@ -55,7 +55,7 @@ test("calls connect directly where NAT allows, and end clearly when they cannot 
   await startCoturn(t, mirror);
   const isDirect = async ({ panel }) => !(await panel.receives().then(() => panel.receives())).isRelayed;
   const computer = await firefoxAt(t, ada);
-  await computer.page.goto(new URL(`/messages/${bea.account}`, ada.app).href);
+  await computer.page.goto(new URL(`/messages/${bea.account}`, computer.page.url()).href);
   await computer.page.click("[data-call]:not([data-video])");
   await computer.panel.says("Calling");
   await bea.panel.press("answer");

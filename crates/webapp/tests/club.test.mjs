@@ -168,7 +168,7 @@ test("after the storage is wiped, the phrase restores the account there and on a
   await bea.sent();
   await bea.page.goto("about:blank");
   const computer = new Computer(t);
-  await computer.pipe(phrase, "restore", "--mnemonic", "-", "--local", "--mirror", mirror.url.host);
+  await computer.pipe(phrase, "restore", "--keep-old-device", "--mnemonic", "-", "--local", "--mirror", mirror.url.host);
   assert.match(JSON.stringify(await computer.run("message", "list", ada.account)), /The last one/);
   await bea.wipeAndRestore(phrase);
   await bea.sees("A memory");
@@ -234,7 +234,8 @@ test("an invitation names its group, whose conversation goes on after a restore"
   await ada.sees("Before", "message", "list", id);
   await bea.sent();
   await bea.wipeAndRestore(phrase);
-  assert.doesNotMatch(await bea.app.locator("body").innerText(), /waiting to be sent/);
+  // Only the revocation of the old device waits, and that goes by itself.
+  await until("the revocation", () => bea.go("/held").then(() => bea.app.getByText("Nothing is waiting").count()));
   await bea.send(id, "After");
   await ada.sees("After", "message", "list", id);
   await ada.run("message", "send", id, "Welcome back");

@@ -134,6 +134,7 @@ export async function firefoxAt(t, { host, app }) {
   page.on("pageerror", (error) => assert.fail(error));
   await page.evaluateOnNewDocument(probe);
   await page.goto(app);
+  await until("the app", () => page.url().endsWith("/"));
   return { page, panel: panelOf(page) };
 }
 

@@ -22,6 +22,7 @@ test("one scan links a phone, which then works while the computer is off", async
   const desktop = new Phone(t, { viewport: { width: 1200, height: 900 }, isMobile: false });
   await desktop.open(ada.app.replace("127.0.0.1", "localhost"));
   const { page } = desktop;
+  await page.waitForSelector("#composer");
   await page.goto(new URL("/settings/phone", page.url()).href);
   await page.getByText("Show QR code").click();
   const link = await page.locator("[data-copy*=ourspace-link]").getAttribute("data-copy");
@@ -113,7 +114,8 @@ test("a message to a closed app reaches the push service, and a push shows an al
   // A call does not wait for the minute between alerts.
   const computer = new Phone(t, { names: "EXCLUDE 127.0.0.1" });
   await computer.open(ada.app);
-  await computer.page.goto(new URL(`/messages/${bea.account}`, ada.app).href);
+  await computer.page.waitForSelector("#composer");
+  await computer.page.goto(new URL(`/messages/${bea.account}`, computer.page.url()).href);
   await computer.page.click("[data-call]:not([data-video])");
   const called = Date.now();
   const { value: callPayload } = await lines.next();

@@ -71,7 +71,7 @@ test("a year later, the phrase restores the backup, and renews the phone after a
   for (const one of [mirror, ada, computer]) one.shiftClock(370);
   await bea.shiftClock(370 * DAY);
   await mirror.start();
-  await computer.pipe(phrase, "restore", "--mnemonic", "-", "--local", "--mirror", mirror.url.host);
+  await computer.pipe(phrase, "restore", "--keep-old-device", "--mnemonic", "-", "--local", "--mirror", mirror.url.host);
   await computer.sees("Last year", "message", "list", ada.account);
   await bea.go("/");
   await bea.sees("has expired");

@@ -75,7 +75,7 @@ test("a backup file moves the account to another host's app, or to a computer", 
   const file = await bea.download(bea.app.getByText("Download backup"));
   assert.match(file, /ourspace-[\d-]+\.backup$/);
   const computer = new Computer(t);
-  await computer.pipe(phrase, "restore", "--mnemonic", "-", file);
+  await computer.pipe(phrase, "restore", "--keep-old-device", "--mnemonic", "-", file);
   await computer.sees("Before the end", "message", "list", ada.account);
 
   await bea.open(link);

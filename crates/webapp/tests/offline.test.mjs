@@ -141,6 +141,7 @@ test("a full quota refuses a post, and loses nothing", async (t) => {
   const refusal = await phone.page.evaluate(async () => {
     for (let count = 0; count < 1000; count++) {
       const body = new FormData();
+      body.set("audience", "public");
       body.set("text", crypto.getRandomValues(new Uint32Array(5000)).join(" "));
       const response = await fetch("_/write", { method: "POST", headers: { "X-Part": "1" }, body });
       if (!response.ok) return response.text();

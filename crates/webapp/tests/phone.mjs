@@ -257,7 +257,8 @@ export class Phone {
     return recovery.join(" ");
   }
 
-  async wipeAndRestore(phrase) {
+  // A phrase from before 0.6.0 does not say whether its account is Tor-only.
+  async wipeAndRestore(phrase, { asksMode = false } = {}) {
     await this.page.goto("about:blank");
     await this.devtools.send("Storage.clearDataForOrigin", { origin: new URL(this.url).origin, storageTypes: "all" });
     await this.open();
@@ -265,6 +266,10 @@ export class Phone {
     await this.app.locator("[name=list]").fill(phrase);
     await this.app.locator("[name=mirror]").fill(this.mirrorName);
     await this.press("Continue");
+    if (asksMode) {
+      await this.app.getByLabel("The usual way").check();
+      await this.press("Continue");
+    }
     await this.arrive();
   }
 

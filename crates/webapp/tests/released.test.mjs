@@ -39,6 +39,6 @@ test("it opens whole in this version, and its new backups can be restored", asyn
   await bea.sent();
   assert.deepEqual(bea.errors, []);
   await ada.stop();
-  await bea.wipeAndRestore(phrase);
+  await bea.wipeAndRestore(phrase, { asksMode: true });
   await hasEverything("A new message");
 });

@@ -76,8 +76,9 @@ export async function open(modules, url, permissions = ["microphone", "camera"])
   page.setDefaultTimeout(100_000);
   await page.addInitScript(probe);
   await page.goto(url);
+  await page.waitForSelector("#composer");
   return Object.assign(page, {
-    go: (path) => page.goto(new URL(path, url).href),
+    go: (path) => page.goto(new URL(path, page.url()).href),
     button: (name) => page.getByRole("button", { name, exact: true }).click(),
     says: (text) => page.locator("#call").getByText(text).waitFor(),
     seen: () => page.evaluate(() => window.seen),
