@@ -1,6 +1,6 @@
 // Moves this computer's browser from the shared loopback name to the app's secret one (`pages/enter.rs`).
 // Storage, unlike cookies, belongs to one port, so the shared name can remember the secret one for bookmarks.
-const APP_ORIGIN = "app-origin";
+export const APP_ORIGIN = "app-origin";
 const step = document.getElementById("enter")?.dataset;
 const remembered = localStorage.getItem(APP_ORIGIN);
 
@@ -8,7 +8,12 @@ if (step?.fallback) {
   const next = new URL(step.next ?? "");
   const probe = fetch(new URL("/enter/probe", next));
   // Safari before macOS 26 cannot resolve names under `localhost`.
-  if (await probe.then(() => true, () => false)) {
+  if (
+    await probe.then(
+      () => true,
+      () => false,
+    )
+  ) {
     // Drafts and unreported payments move along.
     localStorage.removeItem(APP_ORIGIN);
     next.hash = new URLSearchParams({ ...localStorage }).toString();
