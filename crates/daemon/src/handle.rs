@@ -137,13 +137,11 @@ impl Handle {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn tor(&self) -> Option<&TorSwitch> {
         Some(&self.control.as_ref()?.parts.uplink.tor)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn gittorrent_url(&self) -> Option<String> {
         self.control
@@ -157,7 +155,6 @@ impl Handle {
     }
 
     /// Makes a running service panic, for a test.
-    #[doc(hidden)]
     pub fn inject_panic(&self, service: &str) {
         drop(
             self.executor

@@ -52,7 +52,6 @@ pub fn start(home: impl AsRef<Path>, options: Options) -> Result<Handle> {
 }
 
 /// Runs temporary nodes that find peers by these options, but take none of their ports.
-#[doc(hidden)]
 #[must_use]
 pub fn runner(options: &Options) -> Arc<NodeRunner> {
     let options = Options {

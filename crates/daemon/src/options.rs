@@ -74,18 +74,14 @@ pub struct Options {
     /// work, for up to a minute. `ourspace run` has no such flag.
     pub max_service_delay: Option<Duration>,
     /// On a mirror: serves websites and WebSockets under a domain name.
-    #[doc(hidden)]
     pub https: Option<HttpsOptions>,
     /// The addresses of that server's reverse proxy, if it is on another computer. Its port then accepts only those.
-    #[doc(hidden)]
     pub proxies: Vec<ipnet::IpNet>,
     /// Runs only the services that fetch feeds, for a command that has to catch up first.
-    #[doc(hidden)]
     pub sync_only: bool,
 }
 
 /// The HTTPS server of a mirror.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct HttpsOptions {
     /// Its name, in lower-case ASCII.

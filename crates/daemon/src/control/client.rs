@@ -69,7 +69,6 @@ impl Client {
     }
 
     /// Whether the node is known to be suspended, as by Ctrl-Z.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_suspended(&self) -> bool {
         ipc::is_peer_suspended(self.stream.get_ref())
