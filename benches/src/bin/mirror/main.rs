@@ -4,9 +4,11 @@
 //! `--released PROGRAM` measures that program too, at the same time. `--club USERS` measures a mirror with HTTPS instead.
 //! With that, `--keep FOLDER` keeps the data directories, and a later run reuses them. `--safety COUNT` measures
 //! backups and catching up, in an account with so many posts and messages. `--joins COUNT` measures joining by a link.
+//! `--gate` counts the round trips to the mirror before an encrypted post, and needs root.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod club;
+mod gate;
 mod joins;
 mod safety;
 
@@ -209,6 +211,9 @@ fn measure(case: &str, node: &Running, limit: f64, megabytes: f64) -> Result<()>
 }
 
 fn main() -> Result<()> {
+    if std::env::args().any(|one| one == "--gate") {
+        return gate::run();
+    }
     if let Some(users) = program::option("--club") {
         return club::run(users.parse()?);
     }
