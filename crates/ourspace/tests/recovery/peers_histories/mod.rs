@@ -1,9 +1,10 @@
-//! Random histories of an account with two devices, a mirror and three friends, all real processes. Five
+//! Random histories of an account with two devices, a mirror and three friends, all real processes. Six
 //! things hold in every history:
 //!
 //! - Nobody reads what was encrypted after their removal, unless the user has confirmed the old list, or the
 //!   device could not know and no node within reach had the removal.
 //! - What was there when a device said "safe" is there after a restore.
+//! - While a device says "safe", nothing waits to be sent.
 //! - A link that its mirror has closed admits nobody, and nobody reads what preceded their join.
 //! - A banned member of a private community reads nothing from a device that knew of the ban, and the others read on.
 //! - A revocation loses no post or removal that the mirror had.

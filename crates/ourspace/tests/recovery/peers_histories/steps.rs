@@ -184,6 +184,31 @@ impl World {
             Step::MirrorWiped => self.put_back_mirror(Some("empty")),
             Step::MirrorReplaced => self.put_back_mirror(None),
         }
+        self.check_nothing_waits_when_safe();
+    }
+
+    /// An item that waits both before and after the answer has waited during it.
+    fn check_nothing_waits_when_safe(&mut self) {
+        for device in &self.devices {
+            let shell = device.host.shell();
+            let waiting = || {
+                shell.json(&["held"])["items"]
+                    .take()
+                    .as_array()
+                    .unwrap()
+                    .clone()
+            };
+            let before = waiting();
+            if !before.is_empty()
+                && shell.json(&["host"])["safe_to_close"] == true
+                && let Some(item) = waiting().iter().find(|one| before.contains(one))
+            {
+                self.checks
+                    .outcome
+                    .violations
+                    .push(format!("safe to turn off while this waits: {item}"));
+            }
+        }
     }
 
     fn remove(&mut self, at: usize, friend: usize) {
