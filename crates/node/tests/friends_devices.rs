@@ -4,8 +4,8 @@ use ourspace_node::{
     account::devices::{self, Consent},
     home::Home,
     identity::{Identity, restore_guard},
-    people::friends::{FriendError, FriendState::Friends, GroupEdit},
-    publishing::publish::PublishError,
+    people::friends::{FriendState::Friends, GroupEdit},
+    publishing::compose::Draft,
     recovery::backup::{self, Options},
 };
 use ourspace_protocol::{account::Account, feed::pages::List};
@@ -255,9 +255,13 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     let restored = User::of(Setup { folder, home });
     assert_eq!(restored.texts(), ["old", "from Bea"]);
     assert_eq!(restored.attachment(old), Some(sound));
-    let early = restored.try_write(Some("friends"), Default::default(), "too early", &[]);
-    let is_behind = matches!(early, Err(FriendError::Publish(PublishError::Behind)));
-    assert!(is_behind, "{early:?}");
+    let composer = restored.composer(Some("friends"), Default::default(), restored.now());
+    let draft = Draft {
+        text: "too early".to_owned(),
+        ..Draft::default()
+    };
+    assert!(composer.unwrap().publish(draft).unwrap().done().is_none());
+    restored.held().discard(None).unwrap();
 
     restored.fetch(&ada, ada.account());
     restore_guard::is_up_to_date(restored.home()).unwrap();

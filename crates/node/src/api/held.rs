@@ -162,6 +162,7 @@ impl HeldItems<'_> {
                 thread
                     .iter()
                     .try_for_each(|one| waiting::remove(writer, one))?;
+                waiting::hide_erased(writer, self.0.account(), one.scope, self.0.now())?;
             }
             Ok::<_, StoreError>(())
         })?;

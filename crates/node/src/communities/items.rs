@@ -99,7 +99,8 @@ impl Reader {
         {
             return Ok(());
         }
-        let is_blocked = writer.denies_account(post.0)?;
+        let is_blocked =
+            writer.denies_account(post.0)? || self.membership.erasing.contains(&post.0);
         let newest =
             readable(private, row, &self.membership.keys.keyring, post)?.filter(|_| !is_blocked);
         if let Some((Opened { entry, .. }, _)) = &newest

@@ -1,5 +1,7 @@
 //! The user's membership of a community. It reaches their other devices and the vault as a preference.
 
+use std::collections::BTreeSet;
+
 use ourspace_e2ee::{
     Key,
     chat::MessageId,
@@ -7,6 +9,7 @@ use ourspace_e2ee::{
     group::{GroupId, Pass},
 };
 use ourspace_protocol::{
+    account::Account,
     feed::model::canonical,
     host::{
         Blob,
@@ -126,6 +129,9 @@ pub(crate) struct Membership {
     pub(crate) left: Option<Millis>,
     #[serde(default)]
     pub(crate) keys: DeviceKeys,
+    /// The members whose ban waits on this device, and will erase their posts.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) erasing: BTreeSet<Account>,
 }
 
 impl Document for Membership {
@@ -151,6 +157,7 @@ impl Membership {
             backfill: Some(Backfill::default()),
             left: None,
             keys: DeviceKeys::default(),
+            erasing: BTreeSet::new(),
         }
     }
 

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     communities::{
-        CommunityChange, CommunityError, Decision, editor::Editor, membership::Membership,
+        CommunityChange, CommunityError, Decision, editor::Editor, items, membership::Membership,
     },
     home::{
         Home,
@@ -226,7 +226,40 @@ pub(crate) fn push(
     stage.map_or(Ok(()), |stage| writer.keep(stage))?;
     compose::remember(writer, key, queued.id)?;
     writer.private().put_document(&queued)?;
+    hide_erased(writer, own, scope, now)?;
     Ok(queued)
+}
+
+/// Hides on this device the posts that a community's waiting bans will erase, and shows those of a discarded ban again.
+pub(crate) fn hide_erased(
+    writer: &Writer<'_>,
+    own: Account,
+    scope: Scope,
+    now: Millis,
+) -> Result<(), StoreError> {
+    let Scope::Community(id) = scope else {
+        return Ok(());
+    };
+    let Some(mut membership) = Membership::load(writer.private(), id)? else {
+        return Ok(());
+    };
+    let erasing = due(writer.private(), scope)?
+        .into_iter()
+        .filter_map(|one| match one.action {
+            Action::Decide(Decision::Ban {
+                account,
+                erase: true,
+            }) => Some(account),
+            _ => None,
+        });
+    let before = std::mem::replace(&mut membership.erasing, erasing.collect());
+    let changed = &before ^ &membership.erasing;
+    if !changed.is_empty() {
+        writer.private().put_document(&membership)?;
+    }
+    changed
+        .into_iter()
+        .try_for_each(|account| items::refresh_author(writer, own, account, now))
 }
 
 /// The waiting actions that a new one takes back.

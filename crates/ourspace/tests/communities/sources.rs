@@ -181,6 +181,22 @@ fn revoking_a_lost_device_keeps_what_it_did() {
 }
 
 #[test]
+fn a_waiting_ban_erases_on_this_device_until_it_is_discarded() {
+    let mut mirror = mirror();
+    let [ada, mut eve] = ["Ada", "Eve"].map(|name| member_of(&mirror, name));
+    let id = &public::found(&ada);
+    join(&eve, &link(&ada, id));
+    post(&eve, id, "Spam");
+    show(&[&ada], id, &["Spam"]);
+    go_offline(&mut eve, id);
+    mirror.stop();
+    let ban = waits(&ada, &["community", "ban", id, &eve.account, "--erase"]);
+    assert!(posts(&ada, id).is_empty());
+    ada.shell.run(&["held", "discard", text(&ban["id"])]).ok();
+    show(&[&ada], id, &["Spam"]);
+}
+
+#[test]
 fn an_unban_brings_back_no_erased_post() {
     let mirror = mirror();
     let [ada, mut bob, mut eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));

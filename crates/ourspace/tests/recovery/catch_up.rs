@@ -120,7 +120,15 @@ impl Returned {
     fn may_post(&self) -> [bool; 2] {
         ["public", "friends"].map(|audience| {
             let words = ["post", "--audience", audience, audience];
-            self.node.shell.run(&words).code == 0
+            let done = self.node.shell.run(&[&words[..], &["--json"]].concat());
+            let is_waiting = done.code == 0 && done.json()["waiting"].is_string();
+            if is_waiting {
+                self.node
+                    .shell
+                    .run(&["held", "discard", done.json()["id"].as_str().unwrap()])
+                    .ok();
+            }
+            done.code == 0 && !is_waiting
         })
     }
 }

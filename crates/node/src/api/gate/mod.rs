@@ -19,7 +19,7 @@ use super::{HeldItem, Node, Wake, held::describe_queued};
 use crate::{
     communities::CommunityError,
     handle::Gate,
-    home::held::Scope,
+    home::{catch_up::CatchUp, held::Scope},
     people::friends::FriendError,
     publishing::{
         clearance::{Clearance, Heard},
@@ -104,6 +104,11 @@ impl Gate<'_> {
             self.0.home().store().read()?.private()?,
             scope,
         )?)
+    }
+
+    /// Whether a restore has yet to catch up, so that nothing is encrypted for friends.
+    fn is_restoring(self) -> Result<bool> {
+        Ok(!CatchUp::of(self.0.home().store().read()?.private()?).may_encrypt()?)
     }
 
     fn queued(self, id: ItemId) -> Result<Option<Queued>> {
@@ -211,7 +216,15 @@ impl Gate<'_> {
     ) -> Result<Sent<Option<Posted>>> {
         let home = self.0.home();
         for old in waiting::canceled_by(home.store().read()?.private()?, scope, &action)? {
-            home.write(|writer| Ok::<_, FriendError>(waiting::remove(writer, &old)?))?;
+            home.write(|writer| {
+                waiting::remove(writer, &old)?;
+                Ok::<_, FriendError>(waiting::hide_erased(
+                    writer,
+                    self.0.account(),
+                    scope,
+                    self.0.now(),
+                )?)
+            })?;
         }
         let needed = self.needed(scope, &action)?;
         let clearance = match needed {
@@ -219,13 +232,16 @@ impl Gate<'_> {
             _ => self.clearance(&self.question(scope, needed, action.target())?)?,
         };
         let is_first = self.due(scope)?.is_empty();
-        let heard = match is_first {
+        let is_restoring = scope == Scope::Friends && !action.shuts_out() && self.is_restoring()?;
+        let heard = match is_first && !is_restoring {
             true if self.0.is_anyway => Heard::Everything,
             true if !self.awaits_revocation(scope, &action)? => clearance.heard,
             _ => Heard::Nothing,
         };
         match self.perform(action.clone(), Clearance::new(scope, heard), &mut stage) {
             Err(error) if is_wait(&error) => {}
+            Err(CommunityError::Publish(FriendError::Publish(PublishError::Behind)))
+                if is_restoring => {}
             result => return result.map(Sent::Done),
         }
         let own = self.0.account();
@@ -235,7 +251,7 @@ impl Gate<'_> {
         })?;
         self.0.daemon().wake(Wake::Changed);
         self.0.refresh_clients();
-        if !is_first {
+        if !is_first && !is_restoring {
             self.flush(clearance)?;
             if self.0.is_anyway {
                 match self.force(&queued) {
@@ -266,6 +282,7 @@ impl Gate<'_> {
         for one in self.due(clearance.scope)? {
             if clearance.heard < self.needed(one.scope, &one.action)?
                 || self.awaits_revocation(one.scope, &one.action)?
+                || one.scope == Scope::Friends && !one.action.shuts_out() && self.is_restoring()?
             {
                 break;
             }
@@ -323,6 +340,7 @@ impl Gate<'_> {
         };
         let result = self.perform(self.updated(one), clearance, &mut None);
         self.0.home().write(|writer| {
+            waiting::hide_erased(writer, self.0.account(), one.scope, self.0.now())?;
             let Some(mut left) = waiting::get(writer.private(), one.id)? else {
                 return Ok(());
             };

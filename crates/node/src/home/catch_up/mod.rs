@@ -4,10 +4,10 @@
 //! removals. Callers ask [`CatchUp`] what they may do, and report events to [`transitions`]. No other module
 //! sees the stored flags, which are partly independent.
 //!
-//! | [`Reason`] | public post | friends-only post, message | group message | revocation | announcing, background signing, backup upload |
+//! | [`Reason`] | public post | friends-only post; message | group message | revocation | announcing, background signing, backup upload |
 //! |---|---|---|---|---|---|
-//! | `RestoredKey` | refused | refused | waits | refused | nothing can be signed |
-//! | `Restored` | yes | refused | waits | refused | yes |
+//! | `RestoredKey` | refused | waits; refused | waits | refused | nothing can be signed |
+//! | `Restored` | yes | waits; refused | waits | refused | yes |
 //! | `Copied` | stays here | stays here | waits | yes | waits |
 //! | `Groups` | yes | yes | waits | yes | yes |
 //!
