@@ -116,6 +116,10 @@ pub fn message(bytes: &[u8]) {
     if let Ok(hint) = message::returned::Returned::from_bytes(bytes) {
         assert_eq!(hint.to_bytes(), bytes, "one hint, two spellings");
     }
+    if let Ok(proof) = message::proof::Proof::from_bytes(bytes) {
+        assert_eq!(proof.to_bytes(), bytes, "one proof, two spellings");
+        assert_eq!(ourspace_protocol::host::pass::verify(&proof.pass, ""), None);
+    }
     if let Ok(referral) = message::referral::Referral::from_bytes(bytes) {
         assert_eq!(referral.to_bytes(), bytes, "one referral, two spellings");
     }

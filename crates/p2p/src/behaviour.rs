@@ -131,10 +131,7 @@ impl Behaviour {
                 memory: (sockets != Sockets::None).then(memory).into(),
             },
             ping: ping::Behaviour::new(ping::Config::new().with_interval(PING)),
-            identify: Identify {
-                inner: identify::Behaviour::new(identify),
-                onion_only: tor_only,
-            },
+            identify: Identify::new(identify::Behaviour::new(identify), tor_only),
             mdns: mdns.into(),
             // `task::upnp` sets it for each search.
             upnp: None.into(),

@@ -13,7 +13,8 @@ use ourspace_protocol::{
     onion::Onion,
     record::SignedRecord,
     seams::{
-        BoxFuture, Candidate, ContactLookup, Member, Presence, Push, Session, Stream, Transport,
+        BoxFuture, Candidate, ContactLookup, Member, Presence, Privacy, Push, Session, Stream,
+        Transport,
     },
     time::Millis,
     verify::Verified,
@@ -53,6 +54,7 @@ pub(crate) struct Join {
     pub(crate) own: bool,
     /// Whether the node announces itself as a provider.
     pub(crate) provide: bool,
+    pub(crate) is_guarded: bool,
 }
 
 /// A request to the event loop.
@@ -63,6 +65,7 @@ pub(crate) enum Command {
     Publish(Arc<Announcement>),
     Learnt(Arc<Announcement>),
     Older(Account, Box<Option<Verified<SignedRecord>>>),
+    Privacy(Box<Privacy>),
     Count(&'static str),
     Put(Account, oneshot::Sender<Stored>),
     Resolve(Account, LookupSource, mpsc::Sender<Candidate>),
@@ -94,7 +97,6 @@ pub(crate) type HostRequest = (String, Vec<u8>, oneshot::Sender<Vec<u8>>);
 #[derive(Debug)]
 pub(crate) enum HostCommand {
     Serve(mpsc::Sender<HostRequest>),
-    SetMirrors(Vec<PeerId>),
     Offer(PeerId, Vec<Account>),
     Ask(PeerId, Account, mpsc::Sender<Candidate>),
     Send {
@@ -133,6 +135,7 @@ pub(crate) enum TorCommand {
 #[derive(Debug)]
 pub(crate) enum Post {
     Members(Account, oneshot::Sender<Vec<Member>>),
+    Recipients(Account, oneshot::Sender<Vec<Member>>),
     Holders(Account, Vec<String>, oneshot::Sender<Vec<Member>>),
     Mirrors(oneshot::Sender<Vec<Member>>),
     RequestThread(PeerId, Vec<u8>, oneshot::Sender<Vec<u8>>),
@@ -388,17 +391,19 @@ impl Push for Node {
                 heads,
                 own,
                 provide: true,
+                is_guarded: false,
             },
         ))
     }
 
-    fn subscribe(&self, account: Account, heads: Heads) -> BoxFuture<'_, ()> {
+    fn subscribe(&self, account: Account, heads: Heads, is_guarded: bool) -> BoxFuture<'_, ()> {
         self.quietly(Command::Join(
             account,
             Join {
                 heads,
                 own: false,
                 provide: false,
+                is_guarded,
             },
         ))
     }

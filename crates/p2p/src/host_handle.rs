@@ -1,6 +1,6 @@
 //! The part of a node's handle that talks to always-on mirrors, or serves as one.
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, seams::Privacy};
 use tokio::sync::mpsc;
 
 use crate::handle::{Command, FOUND, HostCommand, HostRequest, Node};
@@ -17,13 +17,9 @@ impl Node {
         requests
     }
 
-    /// Sets the peer IDs of the user's mirrors, which stay connected and are preferred as relays.
-    pub async fn set_mirrors(&self, peers: &[String]) {
-        let peers = peers.iter().filter_map(|peer| peer.parse().ok()).collect();
-        drop(
-            self.ask(Command::Host(HostCommand::SetMirrors(peers)))
-                .await,
-        );
+    /// Sets the user's mirrors, and what peers may learn.
+    pub async fn set_privacy(&self, privacy: Privacy) {
+        self.quietly(Command::Privacy(Box::new(privacy))).await;
     }
 
     /// On a mirror: makes sure that a user's device knows that these feeds are here.

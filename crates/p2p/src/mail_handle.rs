@@ -36,6 +36,11 @@ impl Mailer for Node {
         })
     }
 
+    fn recipients(&self, account: Account) -> BoxFuture<'_, Vec<Member>> {
+        let recipients = self.call(move |tell| Command::Post(Post::Recipients(account, tell)));
+        Box::pin(async { recipients.await.unwrap_or_default() })
+    }
+
     fn holders(&self, account: Account, locations: Vec<String>) -> BoxFuture<'_, Vec<Member>> {
         let holders = self.call(move |tell| Command::Post(Post::Holders(account, locations, tell)));
         Box::pin(async { holders.await.unwrap_or_default() })

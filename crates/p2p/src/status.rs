@@ -11,6 +11,8 @@ pub struct Status {
     pub listen: Vec<String>,
     /// Direct addresses confirmed to be reachable.
     pub confirmed: Vec<String>,
+    /// Whether it hides behind its mirrors.
+    pub is_hidden: bool,
     /// Connected peers.
     pub peers: Vec<Peer>,
     /// Nodes in the routing table of the DHT.

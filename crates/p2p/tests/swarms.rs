@@ -35,7 +35,7 @@ async fn public_followers_refer_each_other_and_quiet_ones_are_never_named() {
     let mut quiet = Vec::new();
     for number in 1..=LINKS as u8 {
         let one = frozen(number, &[TCP], &[&provider]).await;
-        one.node.subscribe(account, Heads::new()).await;
+        one.node.subscribe(account, Heads::new(), false).await;
         quiet.push(one);
     }
     until("a crowded provider", async || {

@@ -8,6 +8,7 @@ mod code;
 pub mod community;
 pub mod invitation;
 pub mod link;
+pub mod pass;
 
 use std::fmt;
 
@@ -73,6 +74,8 @@ pub struct Request {
     pub root: String,
     /// Other accounts whose feeds and mailboxes to keep, the most important first.
     pub accounts: Vec<Account>,
+    /// How many of the last `accounts` are no secret. The mirror guards the others' feeds (spec 8.14).
+    pub public: usize,
     /// The ntfy topic to alert while the device is offline.
     pub alerts: Option<String>,
     /// The version of the device's [alert rules](alerts::Rules), while its alerts are on.

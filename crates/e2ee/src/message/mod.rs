@@ -28,6 +28,9 @@ impl AudienceId {
     /// All friends.
     pub const FRIENDS: Self = Self([0; 16]);
 
+    /// The audience of an account's feed token (spec 8.14), which encrypts nothing.
+    pub const TOKEN: Self = Self([255; 16]);
+
     /// The audience of one friend, for replies and likes in that friend's threads.
     #[must_use]
     pub fn direct(friend: Account) -> Self {

@@ -22,7 +22,7 @@ use libp2p::{
     },
 };
 use ourspace_platform::task::spawn_blocking;
-use ourspace_protocol::{dag::BlockSource, machine::rate::Rate};
+use ourspace_protocol::machine::rate::Rate;
 use tokio::task::JoinHandle;
 
 use super::{
@@ -31,6 +31,7 @@ use super::{
     handler::{Handler, Incoming, ToHandler, Wrong},
     limits::Limits,
     message::Message,
+    scope::{Blocks, Scope, Scoped},
     server::{self, Server},
     session::{TICK, Time},
 };
@@ -48,9 +49,6 @@ const ADDRESSES: usize = 8;
 
 /// Time since the last block after which a peer no longer counts as being served.
 const SERVED: Time = Time::from_secs(30);
-
-/// The source of the blocks served to peers.
-pub type Blocks = Arc<dyn BlockSource + Send + Sync>;
 
 /// Events that Bitswap reports to the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,6 +138,9 @@ impl Bounds {
 pub struct Behaviour {
     bounds: Bounds,
     blocks: Blocks,
+    /// Whether a peer without a scope gets the public feeds.
+    pub(crate) serves_strangers: bool,
+    pub(crate) scopes: HashMap<PeerId, Scope>,
     server: Server<PeerId>,
     client: Client<PeerId>,
     links: HashMap<PeerId, Links>,
@@ -176,6 +177,8 @@ impl Behaviour {
                 circuits: CircuitLimits::default(),
             },
             blocks,
+            serves_strangers: true,
+            scopes: HashMap::new(),
             server: Server::new(limits),
             client: Client::new(limits),
             links: HashMap::new(),
@@ -189,6 +192,14 @@ impl Behaviour {
             tick: None,
             out: VecDeque::new(),
         }
+    }
+
+    pub(crate) fn blocks_for(&self, peer: &PeerId) -> Scoped {
+        let scope = self.scopes.get(peer).cloned().unwrap_or(Scope {
+            has_public: self.serves_strangers,
+            ..Scope::default()
+        });
+        Scoped(Arc::clone(&self.blocks), scope)
     }
 
     /// A handle for opening sessions.
@@ -224,8 +235,8 @@ impl Behaviour {
         for effect in self.server.handle(input) {
             match effect {
                 server::Effect::Read(job) => {
-                    let blocks = Arc::clone(&self.blocks);
-                    self.reads.push(spawn_blocking(move || job.run(&*blocks)));
+                    let blocks = self.blocks_for(&job.peer);
+                    self.reads.push(spawn_blocking(move || job.run(&blocks)));
                 }
                 server::Effect::Send(peer, message, bytes) => self.send(peer, message, bytes),
                 server::Effect::Absent(peer, wants) => self.notify(peer, ToHandler::Absent(wants)),

@@ -47,7 +47,7 @@ pub(super) enum Input<P> {
 /// A batch of wants to look up on a blocking thread.
 #[derive(Debug)]
 pub(super) struct Job<P> {
-    peer: P,
+    pub(super) peer: P,
     /// The peer's generation, since it may reconnect while the job runs.
     visit: u64,
     wants: Vec<Wanted>,

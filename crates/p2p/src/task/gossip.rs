@@ -3,6 +3,7 @@
 //! Holds the push state machine, the newest records of publicly followed accounts, and pending
 //! requests. It does no I/O: frames go in and actions come out.
 
+mod access;
 mod answers;
 mod interests;
 mod returns;
@@ -24,7 +25,7 @@ use ourspace_protocol::{
         rng::Rng,
     },
     message::{
-        Mail, Message, MessageError, Short, Topic,
+        Mail, Message, MessageError, Short, Topic, proof,
         referral::{self, Referral},
         returned,
     },
@@ -49,6 +50,8 @@ pub(super) enum Action {
     Tell(Event),
     /// Report that a peer's clock or subscriptions have changed.
     PeerChanged,
+    /// Update the feeds whose blocks a peer gets.
+    Scope(PeerId),
     /// Handle a mailbox message.
     Mail(PeerId, Mail),
     /// Search for an account whose author is said to be back online.
@@ -85,6 +88,7 @@ pub(super) struct Gossip {
     watched: BTreeMap<Topic, Account>,
     /// Joined accounts for which this node is not a provider.
     pub(super) unlisted: BTreeSet<Account>,
+    pub(super) access: access::Access,
     known: KnownGrants,
     questions: BTreeMap<u64, PendingRequest>,
     next: u64,
@@ -97,13 +101,14 @@ pub(super) struct Gossip {
 }
 
 impl Gossip {
-    pub(super) fn new(mut rng: Rng) -> Self {
+    pub(super) fn new(node: PeerId, mut rng: Rng) -> Self {
         Self {
             push: Push::new(rng.roll()),
             heads: BTreeMap::new(),
             older: BTreeMap::new(),
             watched: BTreeMap::new(),
             unlisted: BTreeSet::new(),
+            access: access::Access::new(node),
             known: KnownGrants::new(),
             questions: BTreeMap::new(),
             next: rng.roll() >> 32,
@@ -151,14 +156,16 @@ impl Gossip {
     /// Handles a peer opening the protocol.
     pub(super) fn opened(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = self.input(Input::Connected(peer), now);
+        out.extend(self.screen(peer, &Vec::from_iter(self.heads.keys().copied()), now));
         out.extend(self.introduce(peer, now));
         out.extend(self.announce_return(peer, now));
         out
     }
 
     /// Sends the greeting and this node's topic subscriptions.
-    pub(super) fn introduce(&self, peer: PeerId, now: Millis) -> Vec<Action> {
+    pub(super) fn introduce(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = vec![self.greet(peer, now)];
+        out.extend(self.prove_again(peer));
         let mut topics = self.push.interests();
         topics.retain(|topic| self.concerns(peer, *topic));
         out.extend(interests::subscribe(peer, &topics));
@@ -196,7 +203,10 @@ impl Gossip {
         self.questions.retain(|_, question| question.peer != peer);
         self.returns.heard.remove(&peer);
         self.announce_orphans(peer);
-        self.input(Input::Gone(peer), now)
+        self.access.forget(peer);
+        let mut out = self.input(Input::Gone(peer), now);
+        out.push(Action::Scope(peer));
+        out
     }
 
     pub(super) fn publish(&mut self, announcement: Arc<Announcement>, now: Millis) -> Vec<Action> {
@@ -273,7 +283,7 @@ impl Gossip {
         // A waiting caller needs all records, including known ones.
         let all = found.is_some();
         let known = |account: &Account| match self.heads.get(account) {
-            Some(heads) if !all => Short::of_heads(heads),
+            Some(heads) if !all && self.is_visible(peer, *account) => Short::of_heads(heads),
             _ => Short([0; 8]),
         };
         let message = Message::Ask {
@@ -303,6 +313,7 @@ impl Gossip {
         let message = match Message::from_bytes(frame) {
             Ok(message) => message,
             Err(MessageError::Unknown(returned::KIND)) => return self.on_return(peer, frame, now),
+            Err(MessageError::Unknown(proof::KIND)) => return self.on_proof(peer, frame, now),
             Err(MessageError::Unknown(referral::KIND)) => {
                 let fault = Action::Fault(peer, "messages_malformed");
                 return vec![
@@ -318,19 +329,18 @@ impl Gossip {
         }
         out.extend(match message {
             Message::Hello { clock, run, .. } => self.hello(peer, clock, run, now),
-            Message::Interests { joined, left } => {
-                let met = self.met(peer, &joined);
-                let mut out = self.greet_follower(peer, &joined);
-                out.extend(self.reciprocate(peer, &joined));
-                out.extend(self.input(Input::Interests { peer, joined, left }, now));
-                out.extend(met);
-                out
-            }
+            Message::Interests { joined, left } => self.on_interests(peer, joined, left, now),
             Message::News { record, delta } => {
                 self.on_announce(peer, &record, delta.as_deref(), now)
             }
-            Message::Have(entries) => self.input(Input::Have { peer, entries }, now),
-            Message::Graft(entries) => self.input(Input::Graft { peer, entries }, now),
+            Message::Have(mut entries) => {
+                entries.retain(|(topic, _)| self.is_topic_visible(peer, *topic));
+                self.input(Input::Have { peer, entries }, now)
+            }
+            Message::Graft(mut entries) => {
+                entries.retain(|(topic, _)| self.is_topic_visible(peer, *topic));
+                self.input(Input::Graft { peer, entries }, now)
+            }
             Message::Prune(topics) => self.input(Input::Prune { peer, topics }, now),
             Message::Sum(sum) => self.input(Input::Sum { peer, sum }, now),
             Message::Ask { id, accounts } => self.answer(peer, id, &accounts, rows),
@@ -357,6 +367,9 @@ impl Gossip {
             Err(error) => return vec![Action::Count(error.name())],
         };
         let mut out = vec![Action::Count("news_received")];
+        if !self.is_visible(peer, announcement.record().record().account) {
+            return out;
+        }
         out.extend(self.report_superseded(announcement.record(), peer));
         out.extend(self.input(
             Input::News {

@@ -62,9 +62,8 @@ impl Task {
     pub(super) fn host_command(&mut self, command: HostCommand) {
         match command {
             HostCommand::Serve(server) => self.hosts.server = Some(server),
-            HostCommand::SetMirrors(peers) => self.hosts.mirrors = peers.into_iter().collect(),
             HostCommand::Offer(peer, accounts) => {
-                let actions = self.gossip.offer(peer, &accounts);
+                let actions = self.gossip.offer(peer, &accounts, self.now());
                 self.execute(actions);
             }
             HostCommand::Ask(peer, account, found) => {

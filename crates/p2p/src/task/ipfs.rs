@@ -166,13 +166,18 @@ impl IpfsDht {
 }
 
 impl Task {
-    /// Updates the provide schedule with each account's newest root.
+    /// Applies an account's newest head: who may learn of its feed, and what is announced.
     pub(super) fn note_newest(&mut self, account: Account, now: Millis) {
+        let out = self.gossip.review_author(account, now);
+        self.execute(out);
         if let Some(newest) = self.gossip.heads(account).and_then(|heads| heads.newest())
             && self.ipfs.offers.newest(account, newest.record().root, now)
         {
             let own = self.ipfs.offers.is_own(account);
             self.ipfs.announce_account(account, own);
+            if self.gossip.access.privacy.is_mirror {
+                self.upkeep.published(account, now);
+            }
         }
     }
 
@@ -275,6 +280,18 @@ impl Task {
             let query = ipfs.get_providers(dht::ipfs::key(&root));
             side.lookups.insert(query, (session, now));
             side.begins(session);
+        }
+    }
+
+    /// A hidden node only asks in a private network's DHT, as every node does in the public one.
+    pub(super) fn set_ipfs_mode(&mut self) {
+        let serves = self.ipfs.which == Ipfs::Lan && !self.is_hidden();
+        if let Some(ipfs) = self.swarm.behaviour_mut().ipfs.as_mut() {
+            ipfs.set_mode(Some(if serves {
+                kad::Mode::Server
+            } else {
+                kad::Mode::Client
+            }));
         }
     }
 

@@ -75,6 +75,7 @@ impl Task {
         };
         self.count(what, 1);
         match task {
+            upkeep::Task::Put(_) if self.is_hidden() => {}
             upkeep::Task::Put(account) => {
                 if self
                     .gossip
@@ -84,20 +85,25 @@ impl Task {
                     self.put_row(account, None);
                 }
             }
+            upkeep::Task::Look(account) if self.is_hidden_own(account) => {}
             upkeep::Task::Look(account) => self.look_up(account, Purpose::Check(account)),
             upkeep::Task::Search(account) => {
                 if self.peers.speaking() == 0 {
                     self.searched_offline.insert(account);
                 }
-                self.search_mirrors(account, Purpose::Swarm(account));
+                self.seek_feed(account);
             }
-            upkeep::Task::Provide(account) if self.gossip.unlisted.contains(&account) => {}
             upkeep::Task::Provide(account) => {
-                let effort = match self.gossip.own() == Some(account) {
+                if self.gossip.own() == Some(account) {
+                    self.provide_token();
+                }
+                let effort = match self.represents(account) {
                     true => Effort::Thorough,
                     false => Effort::Routine,
                 };
-                self.provide(rows::key_of(account), effort);
+                if !self.is_hidden() && !self.gossip.unlisted.contains(&account) {
+                    self.provide(rows::key_of(account), effort);
+                }
             }
         }
     }
@@ -108,6 +114,7 @@ impl Task {
         let before = now.saturating_sub(ENTRY_TTL);
         self.rows().store.expire(before);
         self.contact_dht().store_mut().expire(now);
+        self.check_mirrors(now);
         self.keep_reach(now);
         self.request_peers(now);
         self.check_public_address(now, false);

@@ -18,7 +18,9 @@ mod observed;
 mod onion;
 mod peer_exchange;
 mod peers;
+mod privacy;
 mod provide;
+mod providers;
 mod queries;
 mod ranges;
 mod reachability;
@@ -88,6 +90,8 @@ pub struct Task {
     upkeep: Upkeep,
     /// Whether `upkeep` waits for the first peer in the routing table.
     upkeep_paused: bool,
+    /// Since when a hidden node has had peers, but no mirror among them.
+    mirror_missing_since: Option<Millis>,
     /// The accounts that were searched for while no peer was connected.
     searched_offline: BTreeSet<Account>,
     changes: watch::Sender<()>,
@@ -251,8 +255,11 @@ impl Task {
                 let out = self.gossip.offer_older(account, *record);
                 self.execute(out);
             }
+            Command::Privacy(privacy) => self.set_privacy(*privacy),
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
+            // The nodes near the key of a hidden node's account would see who asks.
+            Command::Resolve(account, LookupSource::Dht, _) if self.is_hidden_own(account) => {}
             Command::Resolve(account, LookupSource::Dht, found) => {
                 self.look_up(account, Purpose::Resolve(found));
             }
@@ -288,9 +295,9 @@ impl Task {
 
     /// Asks the connected mirrors of an account for its records, or else searches for mirrors.
     fn ask_mirrors(&mut self, account: Account, found: mpsc::Sender<Candidate>) {
-        let mut members = self.gossip.members(account);
+        let mut members = self.sources(account);
         members.truncate(QUERY_FANOUT);
-        if members.is_empty() {
+        if members.is_empty() && !self.is_hidden_own(account) {
             self.search_mirrors(account, Purpose::Ask(account, found.clone()));
             return self.search_ipfs(Some(account), Waiter::Records(found));
         }
@@ -300,66 +307,6 @@ impl Task {
 
     fn rows(&mut self) -> &mut crate::dht::Behaviour {
         &mut self.swarm.behaviour_mut().rows
-    }
-
-    /// Supplies a session with the feed's providers.
-    fn provide_for(&mut self, session: u64, account: Option<Account>) {
-        let given = account.is_some_and(|account| self.give_members(session, account));
-        self.sessions.insert(session, account);
-        if self.early_sessions.remove(&session) && !given {
-            self.providers_wanted(session);
-        }
-    }
-
-    /// Adds the feed's connected mirrors to a session and returns whether there were any.
-    ///
-    /// The members of a group all want a new version at once, and each would ask all others in vain. So a
-    /// session for a quiet follow with many mirrors starts with its author, or else the latest announcer.
-    pub(super) fn give_members(&mut self, session: u64, account: Account) -> bool {
-        let mut members = self.gossip.members(account);
-        if members.len() > QUERY_FANOUT && self.gossip.unlisted.contains(&account) {
-            let mut likely = self.gossip.authors(account);
-            if likely.is_empty() {
-                likely.extend(
-                    self.leases
-                        .sources
-                        .get(&account)
-                        .filter(|peer| members.contains(peer)),
-                );
-            }
-            if !likely.is_empty() {
-                members = likely;
-                self.narrow_sessions.insert(session, account);
-            }
-        }
-        self.give(session, &members)
-    }
-
-    /// Adds the other mirrors to such a session.
-    pub(super) fn widen(&mut self, session: u64) {
-        if let Some(account) = self.narrow_sessions.remove(&session) {
-            self.give(session, &self.gossip.members(account));
-        }
-    }
-
-    fn give(&self, session: u64, members: &[PeerId]) -> bool {
-        let members: Vec<String> = members.iter().map(PeerId::to_string).collect();
-        let bitswap = self.swarm.behaviour().bitswap.handle();
-        bitswap.add_providers(session, &members) > 0
-    }
-
-    /// Adds user-specified non-OurSpace peers to a session, since stock IPFS nodes do not report
-    /// which accounts' feeds they have.
-    pub(super) fn give_named(&self, session: u64) {
-        let again = &self.reconnect;
-        let named = self.peers.iter();
-        let named = named.filter(|(id, peer)| !peer.speaks && again.is_named(id));
-        let named: Vec<String> = named
-            .map(|(id, _)| id.to_string())
-            .take(QUERY_FANOUT)
-            .collect();
-        let bitswap = self.swarm.behaviour().bitswap.handle();
-        bitswap.add_providers(session, &named);
     }
 
     fn execute(&mut self, all: Vec<Action>) {
@@ -372,10 +319,20 @@ impl Task {
                 Action::Tell(event) => {
                     if let Event::Met { accounts, .. } = &event {
                         self.review_swarms(accounts);
+                        accounts
+                            .iter()
+                            .for_each(|account| self.poll_outsiders(*account));
                     }
                     self.tell(event);
                 }
                 Action::Referral(peer, referral) => self.on_referral(peer, referral),
+                Action::Scope(peer) => {
+                    let scopes = &mut self.swarm.behaviour_mut().bitswap.scopes;
+                    match self.gossip.scope(peer) {
+                        Some(scope) => scopes.insert(peer, scope),
+                        None => scopes.remove(&peer),
+                    };
+                }
                 Action::PeerChanged => self.changes.send_replace(()),
                 Action::Mail(peer, mail) => self.mail(peer, mail),
                 Action::Returned(account) => {

@@ -5,7 +5,7 @@ use ourspace_protocol::{
     account::Account,
     hash::sha256,
     machine::{dht::Effort, rows::Key},
-    message::{Mail, Message},
+    message::{Answer, Mail, Message, Short, Topic},
     seams::Member,
 };
 use tokio::sync::oneshot;
@@ -17,6 +17,14 @@ impl Task {
     pub(super) fn post(&mut self, post: Post) {
         match post {
             Post::Members(account, tell) => self.tell_members(self.gossip.members(account), tell),
+            Post::Recipients(account, tell) => {
+                let mut peers = self.gossip.members(account);
+                peers.extend(self.gossip.outsiders(Topic::of(account)));
+                if self.gossip.is_concealed(account) {
+                    peers.retain(|peer| self.gossip.may_identify_to(*peer));
+                }
+                self.tell_members(peers, tell);
+            }
             Post::Holders(account, locations, tell) => {
                 let holders = self.thread_holders(account, &locations);
                 self.tell_members(holders, tell);
@@ -28,6 +36,9 @@ impl Task {
                 self.request_thread(peer, request, response)
             }
             Post::ServeThreads(server) => self.threads.server = Some(server),
+            Post::SeekMembers(account) if self.gossip.is_concealed(account) => {
+                self.gossip.watch(account)
+            }
             Post::SeekMembers(account) => {
                 self.gossip.watch(account);
                 self.search_mirrors(account, Purpose::Mail);
@@ -35,13 +46,17 @@ impl Task {
                     self.search_ipfs(Some(account), Waiter::Mail);
                 }
             }
+            Post::SeekSenders(account) if self.avoids_search(account) => {}
             Post::SeekSenders(account) => {
                 self.poll_inbox(inbox_key(account), self.gossip.own() == Some(account));
             }
+            Post::Word(account, true) if self.gossip.is_concealed(account) => {}
             Post::Word(account, true) => self.provide(inbox_key(account), Effort::Thorough),
             Post::Word(account, false) => self.rows().client.stop_providing(&inbox_key(account)),
             Post::Send(peer, mail) => {
-                if let Ok(peer) = peer.parse::<PeerId>() {
+                if let Ok(peer) = peer.parse::<PeerId>()
+                    && let Some(mail) = self.visible_part(peer, mail)
+                {
                     let now = self.now();
                     if let (Mail::Notice { .. }, Some(known)) = (&mail, self.peers.get_mut(&peer)) {
                         known.notified = Some(now);
@@ -97,9 +112,40 @@ impl Task {
             self.too_much(peer, what);
             return;
         }
+        if let Mail::Notice { target, record, .. } = &mail
+            && !self.gossip.is_visible(peer, *target)
+        {
+            let (target, record) = (*target, Short::of(&sha256(record)));
+            let answer = Answer::Elsewhere;
+            return self.post(Post::Send(
+                peer.to_string(),
+                Mail::Kept {
+                    target,
+                    record,
+                    answer,
+                },
+            ));
+        }
+        let Some(mail) = self.visible_part(peer, mail) else {
+            return;
+        };
         let origin = self.origin(&peer);
         let from = peer.to_string();
         self.tell(Event::Mail { from, origin, mail });
+    }
+
+    /// A message without the comparisons of mailboxes that a peer must not learn of.
+    fn visible_part(&self, peer: PeerId, mail: Mail) -> Option<Mail> {
+        match mail {
+            Mail::Mailboxes(mut all) => {
+                all.retain(|(topic, _)| self.gossip.is_topic_visible(peer, *topic));
+                (!all.is_empty()).then_some(Mail::Mailboxes(all))
+            }
+            Mail::Sums { target, .. }
+            | Mail::Marks { target, .. }
+            | Mail::Wanted { target, .. } => self.gossip.is_visible(peer, target).then_some(mail),
+            Mail::Notice { .. } | Mail::Kept { .. } => Some(mail),
+        }
     }
 
     /// Handles a peer that exceeded its own or its IP prefix's rate limit. Others may have used up

@@ -98,12 +98,15 @@ impl Task {
 
     /// Searches for an account's mirrors.
     pub(super) fn search_mirrors(&mut self, account: Account, purpose: Purpose) {
-        let now = self.now();
-        let key = rows::key_of(account);
         let effort = match purpose {
             Purpose::Swarm(_) => Effort::Routine,
             _ => Effort::Thorough,
         };
+        self.search_key(rows::key_of(account), effort, purpose);
+    }
+
+    pub(super) fn search_key(&mut self, key: Key, effort: Effort, purpose: Purpose) {
+        let now = self.now();
         let stored = self.rows().stored_providers(&key);
         let query = self.rows().client.search(key, effort, stored, now);
         self.track(query, purpose);
@@ -160,6 +163,10 @@ impl Task {
             Some(Purpose::Ask(account, found)) => {
                 peers.truncate(QUERY_FANOUT);
                 self.ask_providers(*account, peers, &found.clone());
+            }
+            Some(&Purpose::Swarm(account)) if self.needs_outsiders(account) => {
+                peers.truncate(QUERY_FANOUT);
+                self.ask_providers(account, peers, &mpsc::channel(1).0);
             }
             Some(&Purpose::Session(session)) => self.add_session_providers(session, peers),
             _ => self.meet(peers, false),

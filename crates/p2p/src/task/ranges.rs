@@ -1,18 +1,17 @@
 //! Requests for ranges of blocks, both ways. The protocol is in [`crate::ranges`].
 
-use std::{collections::HashMap, sync::Arc};
+use std::collections::HashMap;
 
 use libp2p::{
     PeerId,
     request_response::{Event, Message, OutboundRequestId, ResponseChannel},
 };
 use ourspace_platform::task::spawn_blocking_in;
-use ourspace_protocol::{account::Account, machine::rate::Rate};
+use ourspace_protocol::{account::Account, dag::BlockSource as _, machine::rate::Rate};
 use tokio::{sync::oneshot, task::JoinSet};
 
 use super::Task;
 use crate::{
-    bitswap::Blocks,
     ranges::{Request, Response},
     token_bucket::Left,
 };
@@ -30,16 +29,14 @@ pub(super) type Read = (ResponseChannel<Response>, Response);
 
 /// The requests in flight.
 pub(super) struct Ranges {
-    blocks: Blocks,
     allowed: Left<PeerId>,
     pub(super) reads: JoinSet<Read>,
     sent: HashMap<OutboundRequestId, oneshot::Sender<Response>>,
 }
 
 impl Ranges {
-    pub(super) fn new(blocks: Blocks) -> Self {
+    pub(super) fn new() -> Self {
         Self {
-            blocks,
             allowed: Left::new(REQUESTS),
             reads: JoinSet::new(),
             sent: HashMap::new(),
@@ -111,7 +108,7 @@ impl Task {
         if !relayed || ranges.reads.len() >= READS || !ranges.allowed.take(peer, now) {
             return;
         }
-        let blocks = Arc::clone(&ranges.blocks);
+        let blocks = self.swarm.behaviour().bitswap.blocks_for(&peer);
         spawn_blocking_in(&mut ranges.reads, move || {
             let block = blocks.get(&request.cid).ok().flatten().unwrap_or_default();
             (channel, Response::of(&block, request.offset))

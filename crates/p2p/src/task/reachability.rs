@@ -149,7 +149,9 @@ impl Task {
     pub(super) fn keep_reach(&mut self, now: Millis) {
         // Many people have no IPv6, so that alone does not count.
         let direct = self.confirmed().any(|address| !is_ipv6(address));
-        let dht_client = !direct && self.reach.probes_failed;
+        // Routing tables and lists of relays would lead from a mirror to the nodes that hide behind it.
+        let dht_client = !direct && self.reach.probes_failed || self.is_hidden();
+        let is_public = direct && !self.is_hidden();
         if std::mem::replace(&mut self.reach.dht_client, dht_client) != dht_client {
             let mode = match dht_client {
                 true => kad::Mode::Client,
@@ -159,12 +161,12 @@ impl Task {
             self.contact_dht().set_mode(Some(mode));
             tracing::info!(reachable = !dht_client, "reachability changed");
         }
-        if std::mem::replace(&mut self.reach.relay, direct) != direct
+        if std::mem::replace(&mut self.reach.relay, is_public) != is_public
             && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
         {
-            relay.switch(direct);
+            relay.switch(is_public);
         }
-        self.ipfs.set_reachable(direct);
+        self.ipfs.set_reachable(is_public);
         self.keep_relays(self.wanted_relays(direct), now);
         self.close_replaced_links(now);
         self.resolve_configured_names(now);

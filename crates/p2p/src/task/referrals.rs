@@ -52,7 +52,10 @@ impl Task {
         let wanted = self.wanted_links();
         for account in accounts {
             let topic = Topic::of(*account);
-            if let Some((_, swarm)) = self.swarms.all.get_mut(&topic) {
+            // A node that asks is named to others.
+            if let Some((_, swarm)) = self.swarms.all.get_mut(&topic)
+                && !self.gossip.access.privacy.is_hidden
+            {
                 for peer in
                     swarm.review(&self.gossip.members(*account), wanted, &mut self.swarms.rng)
                 {
@@ -77,7 +80,8 @@ impl Task {
         } = referral;
         let wanted = self.wanted_links();
         let now = self.now();
-        let Some((account, swarm)) = self.swarms.all.get_mut(&topic) else {
+        let is_hidden = self.is_hidden();
+        let Some((account, swarm)) = self.swarms.all.get_mut(&topic).filter(|_| !is_hidden) else {
             return;
         };
         if followers.is_empty() {

@@ -62,6 +62,7 @@ impl Task {
             peer: own.to_string(),
             listen,
             confirmed,
+            is_hidden: self.is_hidden(),
             peers: peers.collect(),
             routing,
             rows: self.rows().store.len(),
@@ -96,6 +97,7 @@ impl Task {
                     .filter(|id| has_limited && bitswap.is_limited(id))
                     .count(),
                 has_record: !heads.is_empty(),
+                is_concealed: self.avoids_search(*account),
             };
             (*account, mirrors)
         });

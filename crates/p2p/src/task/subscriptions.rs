@@ -13,22 +13,44 @@ impl Task {
             heads,
             own,
             provide,
+            is_guarded,
         }: Join,
         now: Millis,
     ) {
         let key = rows::key_of(account);
         self.rows().store.set_followed(key, true);
-        self.upkeep.join(account, own, now);
         self.swarms.set(account, provide);
-        match provide {
-            true => self.ipfs.join(account, own),
-            false => drop(self.gossip.unlisted.insert(account)),
+        if own {
+            self.gossip.set_own(account);
         }
+        if !provide {
+            self.gossip.unlisted.insert(account);
+        }
+        if is_guarded {
+            self.gossip.access.guarded.insert(account);
+        }
+        self.start_upkeep(account, now);
         let mut out = self.gossip.join(account, heads, now);
         if own {
-            out.extend(self.gossip.set_own(account, now));
+            out.extend(self.gossip.announce_own(now));
         }
         self.execute(out);
         self.note_newest(account, now);
+        self.poll_outsiders(account);
+    }
+
+    /// Whether this node answers for an account in the DHTs: the user's own, or on a mirror a user's.
+    pub(super) fn represents(&self, account: Account) -> bool {
+        let gossip = &self.gossip;
+        gossip.own() == Some(account)
+            || gossip.access.privacy.is_mirror && !gossip.unlisted.contains(&account)
+    }
+
+    pub(super) fn start_upkeep(&mut self, account: Account, now: Millis) {
+        let own = self.represents(account);
+        self.upkeep.join(account, own, now);
+        if !self.is_hidden() && !self.gossip.unlisted.contains(&account) {
+            self.ipfs.join(account, own);
+        }
     }
 }

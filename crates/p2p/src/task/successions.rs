@@ -36,7 +36,7 @@ impl Task {
 
     pub(super) fn send_successions(&mut self, peer: PeerId) {
         let own = &self.successions.own;
-        if !own.is_empty() {
+        if !own.is_empty() && self.gossip.may_identify_to(peer) {
             self.swarm
                 .behaviour_mut()
                 .successions

@@ -207,6 +207,7 @@ impl Task {
                 self.execute(out);
                 self.upkeep
                     .search_again(&std::mem::take(&mut self.searched_offline), now);
+                self.check_mirrors(now);
                 self.ask_who_speaks(peer);
                 self.send_successions(peer);
                 self.request_peers(now);
@@ -246,14 +247,14 @@ impl Task {
     /// Looks up more providers for a session's feed.
     pub(super) fn providers_wanted(&mut self, session: u64) {
         match self.sessions.get(&session).copied() {
-            Some(Some(account)) => {
+            Some(Some(account)) if !self.is_hidden_own(account) => {
                 self.count("searches_for_blocks", 1);
                 self.give_named(session);
                 self.search_mirrors(account, Purpose::Session(session));
                 self.ipfs.begins(session);
                 self.look_in_ipfs(session, account);
             }
-            Some(None) => {
+            Some(_) => {
                 let bitswap = self.swarm.behaviour().bitswap.handle();
                 bitswap.search_is_over(session);
             }

@@ -6,7 +6,13 @@ use libp2p::{
     PeerId,
     request_response::{Message, OutboundRequestId, ResponseChannel},
 };
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{
+    account::Account,
+    thread_sync::{
+        self,
+        Message::{Fetch, List},
+    },
+};
 use tokio::{
     sync::{mpsc, oneshot},
     task::JoinSet,
@@ -35,6 +41,12 @@ impl Task {
     /// The peers that keep an account's notices, the likeliest to have all first. It dials the nodes among `locations`.
     pub(super) fn thread_holders(&mut self, account: Account, locations: &[String]) -> Vec<PeerId> {
         let mut all = Vec::new();
+        let locations = if self.gossip.is_concealed(account) && self.gossip.heads(account).is_some()
+        {
+            &[]
+        } else {
+            locations
+        };
         for address in nodes(locations) {
             self.meet_named(&address);
             all.extend(parse(&address).ok().as_ref().and_then(peer));
@@ -75,6 +87,14 @@ impl Task {
                 ..
             } => {
                 let (respond, response) = oneshot::channel();
+                let is_visible = match thread_sync::Message::from_bytes(&request) {
+                    Ok(List { account, .. } | Fetch { account, .. }) => {
+                        self.gossip.is_visible(peer, account)
+                    }
+                    _ => true,
+                };
+                // The server answers a malformed request like one for a mailbox that it does not hold.
+                let request = if is_visible { request } else { Vec::new() };
                 if self.peers.may_compare(&peer, REQUEST_COST, self.now())
                     && let Some(server) = &self.threads.server
                     && server

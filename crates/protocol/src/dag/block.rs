@@ -152,6 +152,18 @@ pub trait BlockSource {
     fn length(&self, cid: &Cid) -> Result<Option<usize>, SourceError> {
         Ok(self.get(cid)?.map(|bytes| bytes.len()))
     }
+
+    /// A block of one of these guarded feeds (spec 8.14), which [`get`](Self::get) does not return.
+    ///
+    /// # Errors
+    /// As [`get`](Self::get).
+    fn get_guarded(
+        &self,
+        _cid: &Cid,
+        _feeds: &std::collections::BTreeSet<crate::account::Account>,
+    ) -> Result<Option<Vec<u8>>, SourceError> {
+        Ok(None)
+    }
 }
 
 impl BlockSource for HashMap<Cid, Vec<u8>> {

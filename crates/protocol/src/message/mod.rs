@@ -7,6 +7,7 @@
 
 mod decode;
 mod encode;
+pub mod proof;
 pub mod referral;
 pub mod returned;
 

@@ -21,6 +21,11 @@ pub trait Mailer: Send + Sync {
     /// The connected peers that store an account's mailbox, i.e. its public followers.
     fn members(&self, account: Account) -> BoxFuture<'_, Vec<Member>>;
 
+    /// The connected peers that may be handed the user's notice for an account.
+    fn recipients(&self, account: Account) -> BoxFuture<'_, Vec<Member>> {
+        self.members(account)
+    }
+
     /// Connects to peers that store an account's mailbox. Each new peer is reported as an event, as
     /// are peers that connect on their own.
     fn seek_members(&self, account: Account) -> BoxFuture<'_, ()>;

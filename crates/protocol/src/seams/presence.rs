@@ -24,4 +24,6 @@ pub struct Mirrors {
     pub limited: usize,
     /// Whether any record of the account is known.
     pub has_record: bool,
+    /// Whether a search for the account would reveal what the node hides (spec 8.14).
+    pub is_concealed: bool,
 }

@@ -15,9 +15,9 @@ pub trait Push: Send + Sync {
     /// peers. `own` marks the local user's account.
     fn join(&self, account: Account, heads: Heads, own: bool) -> BoxFuture<'_, ()>;
 
-    /// Like [`join`](Self::join) for a friend who is followed quietly: connected peers learn of the
-    /// interest, but the node is not listed as a provider of the account in any DHT.
-    fn subscribe(&self, account: Account, heads: Heads) -> BoxFuture<'_, ()> {
+    /// Like [`join`](Self::join) for a quiet follow: the node is not listed as a provider in any DHT. If the feed
+    /// `is_guarded`, only the peers that prove a right to it learn of the interest (spec 8.14).
+    fn subscribe(&self, account: Account, heads: Heads, _is_guarded: bool) -> BoxFuture<'_, ()> {
         self.join(account, heads, false)
     }
 

@@ -132,7 +132,11 @@ impl Gossip {
     ) -> Vec<Action> {
         let mut records = Vec::new();
         for (account, known) in accounts {
-            match self.heads.get(account) {
+            match self
+                .heads
+                .get(account)
+                .filter(|_| self.is_visible(peer, *account))
+            {
                 Some(heads) => {
                     let is_known = Short::of_heads(heads) == *known;
                     let older = self.older.get(account);

@@ -41,7 +41,7 @@ pub(super) struct Unannounced {
     partial: BTreeMap<Topic, BTreeSet<PeerId>>,
     /// For each peer, the topics that were left. It is told when it next sends something.
     left: BTreeMap<PeerId, BTreeSet<Topic>>,
-    /// On a mirror, the topics that each user's device has asked for.
+    /// On a mirror, the topics that each user's device has asked for. They outlast its connection.
     requested: BTreeMap<PeerId, BTreeSet<Topic>>,
     /// The peers that are told only of shared topics, and of this node's own.
     casual: BTreeSet<PeerId>,
@@ -67,7 +67,10 @@ impl Gossip {
         let known = known.collect();
         self.heads.insert(account, heads);
         self.watch(account);
-        let mut out = self.input(Input::Join { account, known }, now);
+        self.note_author(account);
+        let peers = self.push.peers().into_iter();
+        let mut out = Vec::from_iter(peers.flat_map(|peer| self.screen(peer, &[account], now)));
+        out.extend(self.input(Input::Join { account, known }, now));
         self.unannounced.accounts.insert(account);
         let topic = Topic::of(account);
         for left in self.unannounced.left.values_mut() {
@@ -145,19 +148,47 @@ impl Gossip {
     }
 
     pub(super) fn concerns(&self, peer: PeerId, topic: Topic) -> bool {
-        !self.is_withheld(peer, topic)
-            || self.push.subscribers(topic).contains(&peer)
-            || self
-                .unannounced
-                .requested
-                .get(&peer)
-                .is_some_and(|all| all.contains(&topic))
+        let requested = self.unannounced.requested.get(&peer);
+        self.is_topic_visible(peer, topic)
+            && (!self.is_withheld(peer, topic)
+                || self.push.subscribers(topic).contains(&peer)
+                || requested.is_some_and(|all| all.contains(&topic)))
+    }
+
+    /// On a mirror: whether a user's device has asked it to keep a feed.
+    pub(super) fn has_requested(&self, peer: PeerId, account: Account) -> bool {
+        let requested = self.unannounced.requested.get(&peer);
+        requested.is_some_and(|all| all.contains(&Topic::of(account)))
+    }
+
+    pub(super) fn on_interests(
+        &mut self,
+        peer: PeerId,
+        mut joined: Vec<Topic>,
+        left: Vec<Topic>,
+        now: Millis,
+    ) -> Vec<Action> {
+        let met = self.met(peer, &joined);
+        self.withhold(peer, &mut joined, &left);
+        let mut out = self.greet_follower(peer, &joined);
+        out.extend(self.reciprocate(peer, &joined));
+        out.extend(self.input(Input::Interests { peer, joined, left }, now));
+        out.extend(met);
+        out
     }
 
     /// Tells a user's device of these accounts, now or once they are joined, although it may not subscribe to them.
-    pub(in crate::task) fn offer(&mut self, peer: PeerId, accounts: &[Account]) -> Vec<Action> {
-        if !self.push.peers().contains(&peer) {
-            return Vec::new();
+    pub(in crate::task) fn offer(
+        &mut self,
+        peer: PeerId,
+        accounts: &[Account],
+        now: Millis,
+    ) -> Vec<Action> {
+        if self.unannounced.requested.len() > TOO_MANY {
+            let connected = self.push.peers();
+            self.unannounced
+                .requested
+                .retain(|device, _| connected.contains(device));
         }
         let requested = self.unannounced.requested.entry(peer).or_default();
         if requested.len() > TOO_MANY {
@@ -169,10 +200,16 @@ impl Gossip {
                 .map(|account| Topic::of(*account))
                 .filter(|topic| requested.insert(*topic)),
         );
+        if new.is_empty() || !self.push.peers().contains(&peer) {
+            return Vec::new();
+        }
         new.retain(|topic| {
-            self.is_withheld(peer, *topic) || self.unannounced.partial.contains_key(topic)
+            self.is_topic_visible(peer, *topic)
+                && (self.is_withheld(peer, *topic) || self.unannounced.partial.contains_key(topic))
         });
-        subscribe(peer, &new).collect()
+        let mut out = self.review(peer, accounts, now);
+        out.extend(subscribe(peer, &new));
+        out
     }
 
     fn is_crowded(&self, account: Account) -> bool {
@@ -197,7 +234,6 @@ impl Gossip {
     /// Forgets a disconnected peer, and queues the topics that only it was told of for announcing to all peers.
     pub(super) fn announce_orphans(&mut self, gone: PeerId) {
         self.unannounced.left.remove(&gone);
-        self.unannounced.requested.remove(&gone);
         self.unannounced.casual.remove(&gone);
         let orphans = self
             .unannounced
@@ -210,18 +246,7 @@ impl Gossip {
 
     pub(super) fn announce_leaves(&mut self, peer: PeerId) -> Vec<Action> {
         let topics = Vec::from_iter(self.unannounced.left.remove(&peer).unwrap_or_default());
-        topics
-            .chunks(limits::TOPICS_AT_ONCE)
-            .map(|some| {
-                send(
-                    peer,
-                    &Message::Interests {
-                        joined: Vec::new(),
-                        left: some.to_vec(),
-                    },
-                )
-            })
-            .collect()
+        unsubscribe(peer, &topics).collect()
     }
 
     pub(in crate::task) fn leave(&mut self, account: Account, now: Millis) -> Vec<Action> {
@@ -229,6 +254,8 @@ impl Gossip {
         // While other leaves are pending, as when a whole group is left, this one waits too.
         let may_wait = self.is_crowded(account)
             || self.unlisted.contains(&account) && !self.unannounced.left.is_empty();
+        let mut told = self.push.peers();
+        told.retain(|peer| self.is_visible(*peer, account));
         self.heads.remove(&account);
         self.unannounced.accounts.remove(&account);
         self.unannounced.partial.remove(&topic);
@@ -236,7 +263,14 @@ impl Gossip {
         self.unlisted.remove(&account);
         self.watched.remove(&topic);
         let mut out = self.input(Input::Leave(account), now);
-        for peer in self.push.peers() {
+        for (peer, was_withheld) in self.access.leave(account) {
+            out.push(Action::Scope(peer));
+            if was_withheld {
+                let (joined, left) = (vec![topic], Vec::new());
+                out.extend(self.input(Input::Interests { peer, joined, left }, now));
+            }
+        }
+        for peer in told {
             self.unannounced.left.entry(peer).or_default().insert(topic);
             if !may_wait {
                 out.extend(self.announce_leaves(peer));
@@ -276,6 +310,14 @@ pub(super) fn subscribe(peer: PeerId, topics: &[Topic]) -> impl Iterator<Item = 
     })
 }
 
+/// The messages that tell a peer of left topics.
+pub(super) fn unsubscribe(peer: PeerId, topics: &[Topic]) -> impl Iterator<Item = Action> {
+    topics.chunks(limits::TOPICS_AT_ONCE).map(move |some| {
+        let (joined, left) = (Vec::new(), some.to_vec());
+        send(peer, &Message::Interests { joined, left })
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use ourspace_protocol::machine::rng::Rng;
@@ -312,7 +354,7 @@ mod tests {
     #[test]
     fn a_large_mirror_tells_each_peer_only_its_own_topics() {
         let account = |number: u16| Account(std::array::from_fn(|at| number.to_le_bytes()[at % 2]));
-        let mut gossip = Gossip::new(Rng::new(1));
+        let mut gossip = Gossip::new(PeerId::random(), Rng::new(1));
         gossip.unlisted.extend((250..20_002).map(account));
         for number in 0..20_000 {
             gossip.join(account(number), Heads::new(), 0);
@@ -326,7 +368,7 @@ mod tests {
         );
         for expected in [1, 0] {
             assert_eq!(
-                count(&gossip.offer(peer, &[400, 20_000].map(account))),
+                count(&gossip.offer(peer, &[400, 20_000].map(account), 1_000)),
                 expected
             );
         }
@@ -337,11 +379,11 @@ mod tests {
     #[test]
     fn a_peer_that_was_dialed_for_the_dht_is_told_only_shared_topics() {
         let account = |number: u8| Account([number; 20]);
-        let mut gossip = Gossip::new(Rng::new(1));
+        let mut gossip = Gossip::new(PeerId::random(), Rng::new(1));
         for number in 0..100 {
             gossip.join(account(number), Heads::new(), 0);
         }
-        gossip.set_own(account(0), 0);
+        gossip.set_own(account(0));
         let mut greet = || {
             let peer = PeerId::random();
             gossip.tell_only_shared(peer);
@@ -357,7 +399,7 @@ mod tests {
     #[test]
     fn a_new_group_member_costs_one_message_however_many_peers_there_are() {
         for size in [10, 100] {
-            let mut gossip = Gossip::new(Rng::new(1));
+            let mut gossip = Gossip::new(PeerId::random(), Rng::new(1));
             let peers = Vec::from_iter((0..size).map(|_| PeerId::random()));
             let account = Account([0; 20]);
             let topics = [Topic::of(account)];

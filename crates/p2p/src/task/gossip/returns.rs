@@ -41,9 +41,13 @@ impl Default for Returns {
 }
 
 impl Gossip {
-    /// Names the user's account, and tells the peers that have connected already.
-    pub(in crate::task) fn set_own(&mut self, account: Account, now: Millis) -> Vec<Action> {
+    /// Names the user's account, before it is joined.
+    pub(in crate::task) fn set_own(&mut self, account: Account) {
         self.returns.own = Some((account, Topic::of(account)));
+    }
+
+    /// Tells the peers that have connected already.
+    pub(in crate::task) fn announce_own(&mut self, now: Millis) -> Vec<Action> {
         self.push
             .peers()
             .into_iter()
@@ -59,7 +63,8 @@ impl Gossip {
             topic: self.returns.own?.1,
             is_forwarded: false,
         };
-        (now < self.returns.until).then(|| Action::Send(peer, hint.to_bytes().into()))
+        (now < self.returns.until && self.may_identify_to(peer))
+            .then(|| Action::Send(peer, hint.to_bytes().into()))
     }
 
     /// The user's account.
@@ -89,7 +94,7 @@ impl Gossip {
         self.returns
             .heard
             .iter()
-            .filter(|(_, own)| **own == topic)
+            .filter(|(peer, own)| **own == topic && self.is_visible(**peer, account))
             .map(|(peer, _)| *peer)
             .collect()
     }
@@ -101,7 +106,7 @@ impl Gossip {
         let account = self
             .watched
             .get(&hint.topic)
-            .filter(|one| self.heads.contains_key(one));
+            .filter(|one| self.heads.contains_key(one) && self.is_visible(from, **one));
         if hint.is_forwarded {
             return Vec::from_iter(account.copied().map(Action::Returned));
         }
@@ -109,7 +114,9 @@ impl Gossip {
         if self.returns.heard.insert(from, hint.topic).is_some() || account.is_some() {
             return Vec::new();
         }
+        // A restricted feed must look like one that this node does not have.
         let mut followers = self.push.subscribers(hint.topic);
+        followers.extend(self.outsiders(hint.topic));
         followers.retain(|peer| *peer != from);
         if followers.is_empty() || !self.returns.forwarded.take(1, now) {
             return Vec::new();
@@ -139,7 +146,7 @@ mod tests {
     fn a_hint_reaches_the_followers_among_a_peers_peers_once() {
         let account = Account([1; 20]);
         let [mut author, mut peer, mut follower] =
-            [1, 2, 3].map(|seed| Gossip::new(Rng::new(seed)));
+            [1, 2, 3].map(|seed| Gossip::new(PeerId::random(), Rng::new(seed)));
         let [author_id, peer_id, follower_id, other_id] = [(); 4].map(|()| PeerId::random());
         follower.join(account, Heads::new(), 0);
         for id in [author_id, follower_id, other_id] {
@@ -153,7 +160,7 @@ mod tests {
             },
             0,
         );
-        author.set_own(account, 0);
+        author.set_own(account);
         let Some(Action::Send(_, hint)) = author.opened(peer_id, 0).pop() else {
             panic!("no hint")
         };

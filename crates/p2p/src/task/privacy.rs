@@ -1,0 +1,172 @@
+//! Hides a node behind its mirrors, and lets friends find it by its feed token (spec 8.14).
+
+use libp2p::PeerId;
+use ourspace_protocol::{
+    account::Account,
+    machine::{dht::Effort, rows::Key},
+    message::Topic,
+    seams::Privacy,
+    time::Millis,
+};
+use tokio::sync::mpsc;
+
+use super::{Task, queries::Purpose};
+use crate::handle::nodes;
+
+/// How long a hidden node has other peers but no mirror before it fetches feeds from those. The mirror of a node
+/// that has just come online connects within this time.
+const STRANDED_AFTER: Millis = 15_000;
+
+impl Task {
+    pub(super) fn is_hidden(&self) -> bool {
+        self.gossip.access.privacy.is_hidden
+    }
+
+    pub(super) fn is_hidden_own(&self, account: Account) -> bool {
+        self.is_hidden() && self.gossip.own() == Some(account)
+    }
+
+    /// Sets what peers may learn. A node that has an account calls this before it runs.
+    pub fn set_privacy(&mut self, privacy: Privacy) {
+        let now = self.now();
+        let (was_hidden, old_key) = (self.is_hidden(), self.own_token_key());
+        let mut befriended = Vec::from_iter(self.gossip.heads.keys().copied());
+        befriended.retain(|account| {
+            let token = self.gossip.access.token(*account);
+            privacy
+                .tokens
+                .iter()
+                .any(|(owner, new)| owner == account && Some(*new) != token)
+        });
+        self.hosts.mirrors = privacy
+            .mirrors
+            .iter()
+            .filter_map(|peer| peer.parse().ok())
+            .collect();
+        self.swarm.behaviour_mut().bitswap.serves_strangers = !privacy.is_hidden;
+        let is_stranded = self.gossip.access.is_stranded && privacy.is_hidden;
+        let out = self.gossip.set_privacy(privacy, is_stranded, now);
+        self.execute(out);
+        if self.is_hidden() != was_hidden {
+            self.change_role(now);
+        } else if let Some(key) = old_key.filter(|key| Some(*key) != self.own_token_key()) {
+            self.rows().client.stop_providing(&key);
+        }
+        if self.own_token_key() != old_key || self.is_hidden() != was_hidden {
+            self.provide_token();
+        }
+        self.upkeep
+            .search_again(&befriended.into_iter().collect(), now);
+    }
+
+    /// Withdraws all provider records, and starts those that suit the node's new role.
+    fn change_role(&mut self, now: Millis) {
+        let is_hidden = self.is_hidden();
+        for key in Vec::from_iter(self.rows().client.provided().keys().copied()) {
+            self.rows().client.stop_providing(&key);
+        }
+        for account in Vec::from_iter(self.gossip.heads.keys().copied()) {
+            self.upkeep.leave(account);
+            self.offer_no_more(account);
+            self.start_upkeep(account, now);
+            self.note_newest(account, now);
+            if self.represents(account) {
+                self.upkeep.published(account, now);
+            }
+        }
+        self.swarm.behaviour_mut().identify.hide_relays(is_hidden);
+        self.set_ipfs_mode();
+        self.keep_reach(now);
+        self.changes.send_replace(());
+    }
+
+    fn own_token_key(&self) -> Option<Key> {
+        Some(self.gossip.access.token(self.gossip.own()?)?.dht_key())
+    }
+
+    pub(super) fn provide_token(&mut self) {
+        if let Some(key) = self.own_token_key() {
+            self.provide(key, Effort::Thorough);
+        }
+    }
+
+    /// Whether a search under an account's public key would tell strangers what this node hides. A friend without a
+    /// mirror is searched for like any quiet follow, since only followers have the feed while its author is offline.
+    pub(super) fn avoids_search(&self, account: Account) -> bool {
+        let access = &self.gossip.access;
+        self.gossip.is_concealed(account)
+            || access.token(account).is_some() && access.has_mirror(account)
+    }
+
+    /// Whether a guarded feed has to come from peers without a right to it. They are asked, but told and served nothing.
+    pub(super) fn needs_outsiders(&self, account: Account) -> bool {
+        self.gossip.access.guarded.contains(&account)
+            && !self.avoids_search(account)
+            && self.gossip.members(account).is_empty()
+    }
+
+    /// The connected peers to fetch a feed from. Outsiders count only if the user has named them, because anybody
+    /// could otherwise subscribe to an account and see whether this node asks for it.
+    pub(super) fn sources(&self, account: Account) -> Vec<PeerId> {
+        if !self.needs_outsiders(account) {
+            return self.gossip.members(account);
+        }
+        let mut outsiders = self.gossip.outsiders(Topic::of(account));
+        outsiders.retain(|peer| self.reconnect.is_named(peer));
+        outsiders
+    }
+
+    /// Asks named outsiders for an account's records, since they push none.
+    pub(super) fn poll_outsiders(&mut self, account: Account) {
+        if self.needs_outsiders(account) {
+            let out = self
+                .gossip
+                .ask(&self.sources(account), account, &mpsc::channel(1).0);
+            self.execute(out);
+        }
+    }
+
+    /// Connects to the nodes that have an account's feed.
+    pub(super) fn seek_feed(&mut self, account: Account) {
+        if let Some(token) = self.gossip.access.token(account)
+            && (self.is_hidden() || self.gossip.own() != Some(account))
+        {
+            self.search_key(token.dht_key(), Effort::Routine, Purpose::Mail);
+        }
+        if !self.gossip.is_concealed(account) {
+            let newest = self.gossip.heads(account).and_then(|heads| heads.newest());
+            for address in newest
+                .map(|head| nodes(&head.record().locations))
+                .unwrap_or_default()
+            {
+                self.meet_named(&address);
+            }
+        }
+        if !self.avoids_search(account) {
+            self.poll_outsiders(account);
+            self.search_mirrors(account, Purpose::Swarm(account));
+        }
+    }
+
+    /// Notes whether a hidden node has to do without its mirrors.
+    pub(super) fn check_mirrors(&mut self, now: Millis) {
+        let has_mirror = self
+            .hosts
+            .mirrors
+            .iter()
+            .any(|peer| self.peers.speaks(peer));
+        let is_missing = self.is_hidden() && !has_mirror && self.peers.speaking() > 0;
+        self.mirror_missing_since = is_missing.then(|| self.mirror_missing_since.unwrap_or(now));
+        let since = self.mirror_missing_since;
+        let is_stranded = since.is_some_and(|since| since.abs_diff(now) >= STRANDED_AFTER);
+        if is_stranded != self.gossip.access.is_stranded {
+            let privacy = self.gossip.access.privacy.clone();
+            let out = self.gossip.set_privacy(privacy, is_stranded, now);
+            self.execute(out);
+            if is_stranded {
+                self.upkeep
+                    .search_again(&self.gossip.heads.keys().copied().collect(), now);
+            }
+        }
+    }
+}
