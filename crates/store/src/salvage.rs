@@ -166,6 +166,7 @@ impl Salvage {
             "web_feed",
             "location",
             "shared_feed",
+            "open_feed",
         ] {
             let sql =
                 format!("DELETE FROM {table} WHERE account NOT IN (SELECT number FROM account)");

@@ -1,6 +1,7 @@
 //! Feeds: records, trees, mirrors, timelines and threads.
 
 pub(crate) mod authored;
+mod guarded;
 pub(crate) mod lost_versions;
 pub(crate) mod media;
 pub(crate) mod mirror;

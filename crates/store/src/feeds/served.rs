@@ -65,7 +65,7 @@ impl Reader<'_> {
         Ok(found)
     }
 
-    /// Whether a feed is served to peers: the user's, a public follow's or a friend's.
+    /// Whether a feed is served to every peer: the user's, a public follow's, or one that a mirror has opened.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
@@ -75,7 +75,7 @@ impl Reader<'_> {
         }
         let mut find = self.conn()?.prepare_cached(
             "SELECT 1 FROM follow JOIN account ON number = account
-             WHERE address = ? AND (quiet = 0 OR account IN shared_feed)",
+             WHERE address = ? AND (quiet = 0 OR account IN open_feed)",
         )?;
         Ok(find.exists([account.0])?)
     }
@@ -96,27 +96,32 @@ impl Reader<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn is_open_file(&self, own: Account, cid: &Cid) -> Result<bool, StoreError> {
-        let conn = self.conn()?;
-        let mut find = conn.prepare_cached(
-            "SELECT cid FROM block JOIN volume ON number = volume WHERE digest = ?",
-        )?;
-        let rows = find.query_map([cid.digest()], |row| row.get(0))?;
-        let files: Vec<Option<Vec<u8>>> = rows.collect::<Result<_, _>>()?;
-        let mut used = conn.prepare_cached(
+        let mut used = self.conn()?.prepare_cached(
             "SELECT 1 FROM file_use JOIN account ON number = file_use.account
              WHERE digest = ?1 AND uses > 0 AND (address = ?2
-               OR number IN shared_feed
+               OR number IN open_feed
                OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number AND quiet = 0))",
         )?;
-        for file in files {
-            let whole = file.map(|bytes| Cid::from_bytes(&bytes)).transpose();
-            let whole = whole.map_err(|_| StoreError::damaged("file name"))?;
-            let digest = *whole.as_ref().unwrap_or(cid).digest();
+        for digest in self.files_with(cid)? {
             if used.exists(params![digest, own.0])? {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    /// The stored files that a block belongs to.
+    pub(super) fn files_with(&self, cid: &Cid) -> Result<Vec<Digest>, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT cid FROM block JOIN volume ON number = volume WHERE digest = ?",
+        )?;
+        let rows = find.query_map([cid.digest()], |row| row.get::<_, Option<Vec<u8>>>(0))?;
+        let digest = |file: Option<Vec<u8>>| {
+            let whole = file.map(|bytes| Cid::from_bytes(&bytes)).transpose();
+            let whole = whole.map_err(|_| StoreError::damaged("file name"))?;
+            Ok(*whole.as_ref().unwrap_or(cid).digest())
+        };
+        rows.map(|file| digest(file?)).collect()
     }
 
     /// A block of a file stored as its author signed it, if it may be served to peers.

@@ -199,6 +199,16 @@ impl Private<'_> {
         self.all(sql, [account.0], audience_key_of)
     }
 
+    /// An account's newest feed token.
+    pub fn feed_token(&self, account: Account) -> Result<Option<AudienceKey>, StoreError> {
+        let sql = "SELECT * FROM audience_key WHERE address = ? AND audience = ? ORDER BY created DESC, key LIMIT 1";
+        self.one(
+            sql,
+            params![account.0, AudienceId::TOKEN.0],
+            audience_key_of,
+        )
+    }
+
     /// The audience keys of all accounts.
     pub fn all_audience_keys(&self) -> Result<Vec<AudienceKey>, StoreError> {
         self.all("SELECT * FROM audience_key", [], audience_key_of)

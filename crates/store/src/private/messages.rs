@@ -156,6 +156,15 @@ impl Private<'_> {
         self.all(sql, [most(limit)], |row| message_of(self, row))
     }
 
+    /// The user's messages since a date with a file of more than `size` bytes.
+    pub fn sent_files(&self, size: u64, since: Millis) -> Result<Vec<StoredMessage>, StoreError> {
+        let sql = "SELECT * FROM message INDEXED BY message_file
+                   WHERE file_state IS NOT NULL AND date > ? AND file_size > ? AND outgoing";
+        self.all(sql, [instant(since)?, instant(size)?], |row| {
+            message_of(self, row)
+        })
+    }
+
     /// The messages with a file of up to `size` bytes that do not disappear, newest first.
     pub fn lasting_files(&self, size: u64) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT * FROM message INDEXED BY message_file WHERE file_state IS NOT NULL AND file_size <= ? AND NOT EXISTS

@@ -29,7 +29,7 @@ use crate::{
 pub struct Follow {
     /// The followed account.
     pub account: Account,
-    /// The follow is not published, and the feed is not served unless it is a friend's.
+    /// The follow is not published, and the feed is not served to strangers.
     pub quiet: bool,
     /// No media are fetched.
     pub text_only: bool,
@@ -232,7 +232,7 @@ impl Writer<'_> {
         trees.map_or(Ok(()), |trees| self.give_trees(number, trees))
     }
 
-    /// Sets the followed feeds that are served to peers even if they are followed quietly.
+    /// Sets the quiet follows whose feeds and mailboxes are kept for the peers with a right to them.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
@@ -249,18 +249,35 @@ impl Writer<'_> {
 
     /// The same for one account.
     pub fn share_feed(&self, account: Account, on: bool) -> Result<(), StoreError> {
+        let sql = match on {
+            true => "INSERT OR IGNORE INTO shared_feed VALUES (?)",
+            false => "DELETE FROM shared_feed WHERE account = ?",
+        };
+        self.conn
+            .prepare_cached(sql)?
+            .execute([self.number(account)?])?;
+        Ok(())
+    }
+
+    /// The accounts that [`open_feed`](Self::open_feed) has opened.
+    pub fn open_feeds(&self) -> Result<Vec<Account>, StoreError> {
+        let sql = "SELECT address FROM open_feed JOIN account ON number = account";
+        let mut find = self.conn.prepare_cached(sql)?;
+        Ok(find
+            .query_map([], |row| row.get(0).map(Account))?
+            .collect::<Result<_, _>>()?)
+    }
+
+    /// Sets whether a quiet follow is served to every peer, and moves its directory blocks to the matching table.
+    pub fn open_feed(&self, account: Account, on: bool) -> Result<(), StoreError> {
         let number = self.number(account)?;
-        if on
-            == self
-                .conn
-                .prepare_cached("SELECT 1 FROM shared_feed WHERE account = ?")?
-                .exists([number])?
-        {
+        let find = "SELECT 1 FROM open_feed WHERE account = ?";
+        if on == self.conn.prepare_cached(find)?.exists([number])? {
             return Ok(());
         }
         let sql = match on {
-            true => "INSERT INTO shared_feed VALUES (?)",
-            false => "DELETE FROM shared_feed WHERE account = ?",
+            true => "INSERT INTO open_feed VALUES (?)",
+            false => "DELETE FROM open_feed WHERE account = ?",
         };
         let trees = self.take_trees(number)?;
         self.conn.execute(sql, [number])?;
@@ -302,6 +319,7 @@ impl Writer<'_> {
             "web_feed",
             "location",
             "shared_feed",
+            "open_feed",
             "follow",
         ] {
             let sql = format!("DELETE FROM {table} WHERE account = ?");

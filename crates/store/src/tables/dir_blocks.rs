@@ -1,5 +1,5 @@
 //! The two tables of directory blocks. Blocks of private (quiet) follows are stored apart from all
-//! others, so they can never be served to a peer.
+//! others, so that a lookup by CID alone never finds them.
 
 use rusqlite::{Connection, OptionalExtension};
 
@@ -14,7 +14,7 @@ pub(crate) type Digest = [u8; 32];
 /// One of the two tables of directory blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shelf {
-    /// The feeds that are served: the user's, those of public follows and those of friends.
+    /// The feeds that every peer is served: the user's, public follows, and those in `open_feed`.
     Open,
     /// The other quiet follows.
     Quiet,
@@ -27,7 +27,7 @@ impl Shelf {
     /// The table that stores an account's directory blocks.
     pub(crate) fn of(conn: &Connection, account: i64) -> Result<Self, StoreError> {
         let mut find = conn.prepare_cached(
-            "SELECT quiet AND account NOT IN shared_feed FROM follow WHERE account = ?",
+            "SELECT quiet AND account NOT IN open_feed FROM follow WHERE account = ?",
         )?;
         let quiet: Option<bool> = find.query_row([account], |row| row.get(0)).optional()?;
         Ok(match quiet {

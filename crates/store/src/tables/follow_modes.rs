@@ -15,8 +15,10 @@ use crate::error::StoreError;
 pub struct FollowModes {
     pub public: BTreeSet<Account>,
     pub quiet: BTreeSet<Account>,
-    /// The quiet follows that are served to peers.
+    /// The quiet follows whose mailboxes are kept.
     pub shared: BTreeSet<Account>,
+    /// The quiet follows that every peer is served.
+    pub open: BTreeSet<Account>,
     /// The accounts by row ID. The log has no addresses, so that it does not reveal an ended follow.
     accounts: BTreeMap<i64, Account>,
     revision: i64,
@@ -64,7 +66,12 @@ impl FollowModes {
 
     fn remove(&mut self, number: i64) {
         if let Some(account) = self.accounts.remove(&number) {
-            for set in [&mut self.public, &mut self.quiet, &mut self.shared] {
+            for set in [
+                &mut self.public,
+                &mut self.quiet,
+                &mut self.shared,
+                &mut self.open,
+            ] {
                 set.remove(&account);
             }
         }
@@ -77,7 +84,7 @@ impl FollowModes {
         params: impl Params,
     ) -> Result<(), StoreError> {
         let mut find = conn.prepare_cached(&format!(
-            "SELECT number, address, quiet, number IN shared_feed FROM follow CROSS JOIN account ON number = account
+            "SELECT number, address, quiet, number IN shared_feed, number IN open_feed FROM follow CROSS JOIN account ON number = account
              WHERE NOT EXISTS (SELECT 1 FROM web_feed WHERE web_feed.account = number) {condition}"
         ))?;
         let mut rows = find.query(params)?;
@@ -88,6 +95,7 @@ impl FollowModes {
                 self.quiet.insert(account);
                 self.shared
                     .extend(row.get::<_, bool>(3)?.then_some(account));
+                self.open.extend(row.get::<_, bool>(4)?.then_some(account));
             } else {
                 self.public.insert(account);
             }
