@@ -193,7 +193,7 @@ impl Bootstrap {
     /// The port to announce: a confirmed one, or else the listen port until probes show that it is
     /// closed. Without that the first two nodes of a network would never meet.
     async fn endpoint(&self, waited: bool) -> Option<Endpoint> {
-        let status = self.node.status().await.ok()?;
+        let status = self.node.status().await.ok().filter(|it| !it.is_hidden)?;
         let connectivity = self.node.connectivity().await.ok()?;
         let probing = matches!(
             connectivity.ipfs.state,

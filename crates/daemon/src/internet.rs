@@ -177,6 +177,7 @@ impl Uplink {
                 true => Reach::Local,
                 false => reach(&status, network.probes_failed),
             },
+            hidden: status.is_hidden,
             relay_error: network.relay_error,
             failed_external_addresses: network.failed_external,
             third_parties: self.third_parties(&status, ipfs.state, &gittorrent),

@@ -168,21 +168,21 @@ fn a_removed_friend_keeps_old_posts_and_reads_nothing_newer() {
 }
 
 #[test]
-fn a_feed_is_served_while_the_friendship_lasts_and_its_posts_stay_afterwards() {
-    let [ada, bea] = ["ada", "bea"].map(User::named);
-    let serves = || {
-        let root = peer::root(ada.home(), bea.account()).unwrap();
-        peer::served(ada.home()).get(&root).unwrap().is_some()
-    };
-    ada.add(&bea, false);
-    sync(&[&ada, &bea]);
-    assert!(!serves());
-    bea.add(&ada, false);
+fn a_friends_feed_is_served_only_by_name_and_its_posts_stay_afterwards() {
+    let [ada, bea, cy] = three_friends();
     bea.write("friends", "from Bea", &[]);
-    sync(&[&ada, &bea]);
-    assert!(serves());
+    sync(&[&ada, &bea, &cy]);
+    let root = peer::root(ada.home(), bea.account()).unwrap();
+    let served = peer::served(ada.home());
+    let serves_as = |user: &User| {
+        served
+            .get_guarded(&root, &[user.account()].into())
+            .unwrap()
+            .is_some()
+    };
+    assert_eq!(served.get(&root).unwrap(), None);
+    assert!(serves_as(&bea) && !serves_as(&cy));
     ada.remove(&bea);
-    assert!(!serves());
     assert_eq!(ada.texts(), ["from Bea"]);
 }
 

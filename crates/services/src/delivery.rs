@@ -7,12 +7,14 @@ use ourspace_node::{
     api::Node,
     background::BackgroundCheck,
     home::changes::Watcher,
+    hosting,
     sync::{
         network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
         notices::{Letter, NoticeService, ThreadSync},
     },
 };
 use ourspace_p2p::{Event, Task};
+use ourspace_platform::task::spawn_blocking;
 use ourspace_store::NetworkStore;
 use tokio::sync::{Mutex, mpsc};
 use tokio_util::sync::CancellationToken;
@@ -27,6 +29,8 @@ use crate::{
 const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
 /// The minimum interval between wake-ups for commits that are not known to concern messages.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(2);
+/// The minimum interval between updates of what peers may learn.
+const PRIVACY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// State that passes from one run of a service to the next. This lock is not poisoned by a panic.
 type Shared<T> = Arc<Mutex<T>>;
@@ -47,6 +51,7 @@ pub struct Delivery {
 /// The event loops, which have not started.
 pub struct Loops {
     pub delivery: Delivery,
+    peer: String,
     network: Box<Task>,
     network_events: mpsc::Receiver<Event>,
     sync: Runtime,
@@ -59,12 +64,14 @@ impl Loops {
     pub fn new(
         node: &ourspace_p2p::Node,
         network_events: mpsc::Receiver<Event>,
-        task: Task,
+        mut task: Task,
         adapters: &Adapters,
         network_store: &Arc<NetworkStore>,
         transfers: Arc<Transfers>,
     ) -> Result<Self> {
         let home = Arc::clone(&adapters.home);
+        let peer = task.peer();
+        task.set_privacy(hosting::privacy(&home, &peer)?);
         let (sync, inputs, events) = Runtime::new(adapters.clone())?;
         let (notice_service, notices) = NoticeService::new(
             home.clone(),
@@ -83,6 +90,7 @@ impl Loops {
                 transfers,
                 events,
             },
+            peer,
             network: Box::new(task),
             network_events,
             sync,
@@ -91,7 +99,8 @@ impl Loops {
     }
 
     pub fn into_services(self) -> Vec<Service> {
-        let events = (Arc::new(self.delivery), shared(self.network_events));
+        let delivery = Arc::new(self.delivery);
+        let events = (Arc::clone(&delivery), shared(self.network_events));
         vec![
             // A panic can leave libp2p's state inconsistent, and every other service has a handle to it.
             Service::once("network", Stage::Network, self.network, network),
@@ -100,6 +109,16 @@ impl Loops {
                 Stage::Delivery,
                 &events,
                 |(delivery, events), stop| route_events(delivery, events, stop),
+            ),
+            Service::new(
+                "privacy",
+                Stage::Delivery,
+                &(delivery, self.peer),
+                |(delivery, peer), stop| async move {
+                    stop.run_until_cancelled(apply_privacy(&delivery, &peer))
+                        .await
+                        .unwrap_or(Ok(()))
+                },
             ),
             Service::new("sync", Stage::Delivery, &shared(self.sync), sync),
             Service::new("notices", Stage::Delivery, &shared(self.notices), notices),
@@ -131,6 +150,27 @@ async fn sync(runtime: Shared<Runtime>, stop: CancellationToken) -> Result<()> {
 async fn notices(service: Shared<NoticeService>, stop: CancellationToken) -> Result<()> {
     service.lock().await.serve(stop).await;
     Ok(())
+}
+
+/// Tells the network layer what peers may learn, whenever that changes.
+async fn apply_privacy(delivery: &Delivery, peer: &str) -> Result<()> {
+    let mut watcher = delivery
+        .home
+        .changes()
+        .watch_store(PRIVACY_INTERVAL)
+        .ignoring_messages();
+    let mut last = None;
+    loop {
+        let (home, peer) = (Arc::clone(&delivery.home), peer.to_owned());
+        let privacy = spawn_blocking(move || hosting::privacy(&home, &peer)).await??;
+        if last.as_ref() != Some(&privacy) {
+            delivery
+                .node
+                .set_privacy(last.insert(privacy).clone())
+                .await;
+        }
+        watcher.wait().await;
+    }
 }
 
 /// Passes network events on to the other services.

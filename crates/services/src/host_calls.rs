@@ -24,7 +24,6 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(45);
 
 pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
     Ok(match call {
-        HostCall::SetMirrors(peers) => json!(node.set_mirrors(&peers).await),
         HostCall::Send {
             peer,
             trusted,

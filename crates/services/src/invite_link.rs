@@ -52,12 +52,16 @@ pub fn network_summary(
 /// The link with only IP addresses.
 ///
 /// Beside the node's own addresses it has those of the user's mirror, which works while the node is
-/// offline, and of IPFS peers, for a friend whose bootstrap hosts do not respond.
+/// offline, and of IPFS peers, for a friend whose bootstrap hosts do not respond. A hidden node
+/// gives none of its own.
 fn without_onion(account: Account, node: &NetworkView) -> Link {
-    let own = own_addresses(node);
+    let (best, others) = match node.is_hidden {
+        true => (node.mirrors.clone(), &Vec::new()),
+        false => (own_addresses(node), &node.mirrors),
+    };
     let lists = [
-        (&own, &[0, 2, 3, 6][..]),
-        (&node.mirrors, &[1, 5]),
+        (&best, &[0, 2, 3, 6][..]),
+        (others, &[1, 5]),
         (&node.ipfs_peers, &[4, 7]),
     ];
     let mut ranked: Vec<_> = lists

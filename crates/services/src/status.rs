@@ -16,6 +16,9 @@ pub struct NetworkView {
     pub listen: Vec<String>,
     /// Addresses confirmed as reachable by peers.
     pub confirmed: Vec<String>,
+    /// Whether it hides behind the user's mirrors.
+    #[serde(default)]
+    pub is_hidden: bool,
     /// Connected nodes.
     pub peers: Vec<PeerView>,
     /// Nodes in the routing table of the DHT.
@@ -88,6 +91,7 @@ impl NetworkView {
             peer: status.peer.clone(),
             listen: status.listen.clone(),
             confirmed: status.confirmed.clone(),
+            is_hidden: status.is_hidden,
             peers: peers.collect(),
             routing: status.routing,
             rows: status.rows,

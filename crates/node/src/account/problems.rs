@@ -7,12 +7,18 @@ use ourspace_store::{Private, Reader, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
-use super::{held, phrases::are_pending, view::signed_ahead};
+use super::{
+    held,
+    origin::{Origin, origin},
+    phrases::are_pending,
+    view::signed_ahead,
+};
 use crate::{
     home::{
         DAMAGED, Home,
         catch_up::{CatchUp, Reason},
         held::FAILED_DRAFTS,
+        mirrors,
     },
     identity::{
         IdentityError, RENEW_AHEAD, device_key_of,
@@ -29,8 +35,6 @@ use crate::{
 
 /// The setting with the schedule of automatic backups.
 pub(crate) const BACKUP_SCHEDULE: &str = "backup.schedule";
-/// The prefix of the settings with this device's mirrors.
-pub(crate) const HOSTS: &str = "host.mirror/";
 
 /// Something that puts the account at risk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -42,6 +46,8 @@ pub enum AccountProblem {
     PendingDevice,
     /// A denied device is still authorized.
     DeniedDevice,
+    /// The account came back from its phrase, and an earlier device, which may be lost, is still authorized.
+    EarlierDevice,
     /// The account had a successor phrase before this device showed one.
     EarlierSuccessor,
     /// The account that this one continues has not been found.
@@ -98,6 +104,8 @@ pub enum AccountProblem {
     WaitingMessages,
     /// None of this device's mirrors has responded for a day.
     MirrorGone,
+    /// The same while this device hides behind them, so that only followers serve its feed.
+    HiddenWithoutMirror,
 }
 
 /// The problems that the data directory shows, the most urgent first. A device without a grant has none.
@@ -124,9 +132,15 @@ pub fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError
         && home.keystore_path().exists()
         && !private.added_friends()?.is_empty();
     let failed_drafts = reader.settings_under::<IgnoredAny>(FAILED_DRAFTS)?;
+    let (is_gone, is_hidden) = (mirrors::are_gone(private)?, mirrors::is_hidden(home)?);
     let time_left = grant.expires_at.checked_sub(now);
     all.extend(applying([
-        (AccountProblem::MirrorGone, are_mirrors_gone(private)?),
+        (
+            AccountProblem::EarlierDevice,
+            !earlier_devices(home, private, now)?.is_empty(),
+        ),
+        (AccountProblem::MirrorGone, is_gone && !is_hidden),
+        (AccountProblem::HiddenWithoutMirror, is_gone && is_hidden),
         (
             AccountProblem::WaitingMessages,
             !waiting::senders(home, own, now)?.is_empty(),
@@ -145,6 +159,18 @@ pub fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError
         ),
     ]));
     Ok(all)
+}
+
+/// The devices that a data directory made from the recovery phrase may have replaced.
+pub(super) fn earlier_devices(
+    home: &Home,
+    private: Private<'_>,
+    now: Millis,
+) -> Result<Vec<Account>, IdentityError> {
+    Ok(match origin(home)? {
+        Some(Origin::Here) => OwnDevices::load(private, home.account()?)?.silent(private, now)?,
+        _ => Vec::new(),
+    })
 }
 
 fn applying<const N: usize>(all: [(AccountProblem, bool); N]) -> Vec<AccountProblem> {
@@ -286,18 +312,6 @@ fn has_backup_failed(private: Private<'_>) -> Result<bool, StoreError> {
     }
     let schedule: Option<Schedule> = private.setting(BACKUP_SCHEDULE)?;
     Ok(schedule.is_some_and(|one| one.problem.is_some()))
-}
-
-fn are_mirrors_gone(private: Private<'_>) -> Result<bool, StoreError> {
-    #[derive(Deserialize)]
-    struct Mirror {
-        leaving: bool,
-        #[serde(default)]
-        is_gone: bool,
-    }
-    let mut all: Vec<Mirror> = private.settings_under(HOSTS)?;
-    all.retain(|one| !one.leaving);
-    Ok(!all.is_empty() && all.iter().all(|one| one.is_gone))
 }
 
 /// The browser app asks for the recovery phrase only once there is a post or a message to lose.

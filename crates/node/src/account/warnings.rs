@@ -81,6 +81,10 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
             "this device does not have your friend list or the keys to your friends-only posts; \
              start another of your devices, restore a backup, or add your friends again"
         }
+        AccountProblem::EarlierDevice => {
+            "a device from before this one still gets your messages; if it is lost, run `ourspace device revoke`, \
+             and otherwise `ourspace device approve`"
+        }
         AccountProblem::EarlierSuccessor => {
             "this account already had a successor phrase, and only that one can recover it; ignore the one \
              that this device showed, and run `ourspace device renew`"
@@ -92,6 +96,11 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
         AccountProblem::MirrorGone => {
             "your mirror has not responded for a day; if it is gone for good, run `ourspace backup`, and move \
              to another with `ourspace host move`"
+        }
+        AccountProblem::HiddenWithoutMirror => {
+            "your mirror has not responded for a day; if it is gone for good, run `ourspace backup`, and move \
+             to another with `ourspace host move`, or let strangers reach this computer with \
+             `ourspace host direct on`"
         }
         AccountProblem::BackupFailed => {
             "the last automatic backup failed; check that the folder's disk is connected and has space"

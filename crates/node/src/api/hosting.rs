@@ -48,6 +48,7 @@ impl Hosts<'_> {
             .collect::<Result<Vec<_>, _>>()?;
         Ok(HostingView {
             safe_to_close: hosts.iter().any(|host| host.state == HostState::Synced),
+            hidden: crate::home::mirrors::is_hidden(self.0.home())?,
             hosts,
             mirror,
         })
@@ -93,7 +94,9 @@ impl Hosts<'_> {
         self.update(id, |host| Host {
             leaving: true,
             ..host
-        })
+        })?;
+        self.announce_locations(&[]);
+        Ok(())
     }
 
     pub(super) fn update(

@@ -15,36 +15,40 @@ use crate::{
     account::{self, Origin},
     blog::website::hosted,
     handle::Hosts,
-    home::catch_up::transitions,
+    home::{catch_up::transitions, mirrors},
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostView, MirrorOffer, NewHost, NodeAddresses,
-        client::{self, Host, MAX_HOSTS, backup_schedule::Need},
+        client::{self, Host, MAX_HOSTS, backup_schedule::Need, locations},
         handles,
         server::{self, guests::CODE_LIFETIME},
     },
     identity::vault,
+    publishing::{compose::change_locations, publish::PublishError},
 };
 
 type Result<T> = std::result::Result<T, HostError>;
 
 impl Node {
-    /// Dials the peers of an invite link, and has the mirror do so if nothing else can be reached.
+    /// Dials the peers of an invite link, and introduces them to the mirror.
     pub(crate) fn dial_link(&self, peers: &[Address]) {
         self.daemon().dial(peers.to_vec());
-        if !peers.is_empty()
-            && let Ok(host) = self.hosts().gateway()
-            && let Some(Err(error)) = try_block_on(self.hosts().ask(
-                &host,
-                Action::Dial(peers.iter().map(|one| one.as_str().to_owned()).collect()),
-            ))
-        {
-            tracing::debug!(%error, "could not pass a link's peers to the mirror");
-        }
+        self.hosts()
+            .introduce(peers.iter().map(|one| one.as_str().to_owned()).collect());
     }
 }
 
 /// Methods fail with a [`HostError`].
 impl Hosts<'_> {
+    /// Has the mirror dial these multiaddrs, if it fetches feeds for this node. A failure is only logged.
+    pub fn introduce(self, peers: Vec<String>) {
+        if !peers.is_empty()
+            && let Ok(host) = self.gateway()
+            && let Some(Err(error)) = try_block_on(self.ask(&host, Action::Dial(peers)))
+        {
+            tracing::debug!(%error, "could not pass peers to the mirror");
+        }
+    }
+
     fn all(self) -> Result<Vec<Host>> {
         self.0.require_mirror(false)?;
         let mut all = client::hosts(&self.0.home().store().read()?)?;
@@ -173,6 +177,7 @@ impl Hosts<'_> {
             }
             Ok::<_, HostError>(client::update(writer, &code.peer, |_| Some(host))?)
         })?;
+        self.announce_locations(&former);
         self.announce_website();
         self.0.daemon().wake(Wake::Changed);
         Ok(())
@@ -336,15 +341,17 @@ impl Hosts<'_> {
         Ok(is_free.then(|| MirrorOffer::of(code)))
     }
 
-    /// The mirror that is the node's only link to the internet, if it may learn whom the user knows.
+    /// The mirror that the node hides behind, or that is its only link to the internet, if it may learn whom the
+    /// user knows.
     fn gateway(self) -> Result<Host> {
         let mut all = self.all()?;
         let is_tor_only = self.0.home().is_tor_only()?;
         all.retain(|host| !is_tor_only && host.contacts && host.is_usable());
         all.first().ok_or(Refusal::NotPaired)?;
         let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        let is_needed = node.websocket_only || mirrors::is_hidden(self.0.home())?;
         all.into_iter()
-            .find(|host| node.websocket_only && node.connected.contains(&host.peer))
+            .find(|host| is_needed && node.connected.contains(&host.peer))
             .ok_or(HostError::Unreachable)
     }
 
@@ -360,6 +367,32 @@ impl Hosts<'_> {
                 bytes,
                 from: host.peer,
             }))
+    }
+
+    /// Lists the mirrors in the account's record, without the `former` ones. It is tried again like the website.
+    pub(crate) fn announce_locations(self, former: &[Host]) {
+        let home = self.0.home();
+        let announce = || {
+            let hosts = client::hosts(&home.store().read()?)?;
+            let update = |all: &mut _| locations::update(all, &hosts, former);
+            // A mirror's address could identify a Tor-only user.
+            Ok::<_, PublishError>(
+                !home.is_tor_only()? && change_locations(home, || self.0.safe_time(), update)?,
+            )
+        };
+        match announce() {
+            Ok(true) => self.0.daemon().wake(Wake::Changed),
+            Ok(false) => {}
+            Err(error) => tracing::debug!(%error, "could not publish the mirror's address"),
+        }
+    }
+
+    /// Sets whether this device deals with strangers directly, instead of hiding behind its mirrors.
+    pub fn set_direct(self, is_direct: bool) -> Result<()> {
+        let all = self.all()?;
+        all.first().ok_or(HostError::Unknown)?;
+        all.iter()
+            .try_for_each(|host| self.update(&host.peer, |host| Host { is_direct, ..host }))
     }
 
     /// A device that cannot publish now tries again after the mirror's next response.

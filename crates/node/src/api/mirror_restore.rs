@@ -149,6 +149,8 @@ impl MirrorRestore {
                     text_only: true,
                     ..Follow::new(self.key.address(), now)
                 })?;
+                // Any node that keeps the feed may be the mirror.
+                writer.open_feed(self.key.address(), true)?;
             }
             writer.put_setting(PUBLIC_SERVER, &false)
         })?)

@@ -1,7 +1,7 @@
 //! The background service that keeps the user's mirrors up to date.
 
 use std::{
-    collections::BTreeMap,
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -56,15 +56,14 @@ impl Node {
         let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
         watcher.set_dormant(true);
         let mut loops = FuturesUnordered::new();
-        let mut running = BTreeMap::new();
+        let mut running = BTreeSet::new();
         loop {
             let hosts = self
                 .run_job(|node| client::hosts(&node.home().store().read()?))
                 .await;
             watcher.retry_if(hosts.is_none());
-            let before = running.clone();
-            for Host { peer, leaving, .. } in hosts.unwrap_or_default() {
-                if running.insert(peer.clone(), leaving).is_none() {
+            for Host { peer, .. } in hosts.unwrap_or_default() {
+                if running.insert(peer.clone()) {
                     loops.push(async move {
                         tokio::select! {
                             () = self.watch_host(&peer) => {}
@@ -75,15 +74,9 @@ impl Node {
                     });
                 }
             }
-            if running != before {
-                let used = running.iter().filter(|(_, leaving)| !**leaving);
-                let call = HostCall::SetMirrors(used.map(|(peer, _)| peer.clone()).collect());
-                let node = Arc::clone(self);
-                run_offloaded(async move { node.host_request::<()>(call).await }).await;
-            }
             tokio::select! {
                 () = watcher.wait() => {}
-                Some(peer) = loops.next() => drop(running.remove(&peer)),
+                Some(peer) = loops.next() => { running.remove(&peer); }
             }
         }
     }
@@ -180,6 +173,7 @@ impl Node {
                 .write(|writer| client::update(writer, peer, replace))?;
             self.refresh_clients();
         }
+        self.hosts().announce_locations(&[]);
         self.hosts().announce_website();
         Ok(Some(Attempt {
             connected,

@@ -16,6 +16,7 @@ pub(crate) mod copies;
 pub mod disk;
 pub mod health;
 pub(crate) mod held;
+pub(crate) mod mirrors;
 pub(crate) mod reservation;
 pub mod running;
 pub(crate) mod ticket_keys;

@@ -10,8 +10,6 @@ use serde::{Deserialize, Serialize};
 pub enum HostCall {
     /// Returns [`NodeAddresses`].
     Addresses,
-    /// Sets the peer IDs of the user's mirrors, and returns null.
-    SetMirrors(Vec<String>),
     /// Sends a request to a mirror, and returns its response or null.
     Send {
         /// The mirror's peer ID.

@@ -12,6 +12,7 @@ pub(crate) mod client;
 mod error;
 pub(crate) mod handles;
 pub(crate) mod parts;
+mod privacy;
 pub(crate) mod server;
 mod view;
 
@@ -21,6 +22,7 @@ pub use call::{MirrorAddress, PushResponse, Witnesses};
 pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
+pub use privacy::privacy;
 pub use server::{
     DEFAULT_QUOTA,
     front_page::{FrontPageChange, JoinAnswer, public_page},

@@ -17,6 +17,8 @@ use serde::{Deserialize, Serialize};
 pub struct HostingView {
     /// Whether a mirror has everything, so that this computer can go offline.
     pub safe_to_close: bool,
+    /// Whether strangers find only the mirrors, and not this device.
+    pub hidden: bool,
     /// This device's mirrors.
     pub hosts: Vec<HostView>,
     /// The status of a mirror-only node.

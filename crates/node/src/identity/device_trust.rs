@@ -420,6 +420,32 @@ impl OwnDevices {
         device != self.own && self.approval(device) == DeviceApproval::Approved
     }
 
+    /// The devices from before this one that have signed nothing since, and that the user has not decided about.
+    pub(crate) fn silent(
+        &self,
+        private: Private<'_>,
+        now: Millis,
+    ) -> Result<Vec<Account>, StoreError> {
+        let Some(joined) = self.trust.as_ref().and_then(|trust| trust.joined) else {
+            return Ok(Vec::new());
+        };
+        let heads = private.heads(self.own)?;
+        let is_silent = |grant: &Grant| {
+            (grant.issued_at < joined && now <= grant.expires_at)
+                && !self.leaving().contains(&grant.device)
+                && self
+                    .entry(grant.device)
+                    .is_some_and(|one| one.sent.is_none())
+                && heads
+                    .iter()
+                    .all(|head| head.signer() != grant.device || head.record().timestamp < joined)
+        };
+        let grants = devices(private, self.own, self.epoch)?
+            .into_values()
+            .flatten();
+        Ok(grants.filter(is_silent).map(|grant| grant.device).collect())
+    }
+
     /// Whether a device is waiting for approval, or was denied.
     pub(crate) fn has_unapproved(&self) -> bool {
         let mut entries = self.trust.iter().flat_map(|trust| &trust.entries);

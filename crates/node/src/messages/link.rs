@@ -1,5 +1,6 @@
 //! The Tox side of the message service: the friend list, presence and the sending window.
 
+mod audience;
 mod groups;
 
 use std::{
@@ -21,6 +22,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Contact, ContactState, Private, Reader, StoreError, StoredMessage};
 
+pub(super) use self::audience::ToxAudience;
 use super::{
     MessageError,
     contacts::{self, REQUEST_PREFIX},
@@ -131,6 +133,7 @@ impl Link {
         identity: &Identity,
         id: ToxId,
         here: Here,
+        audience: &ToxAudience,
     ) -> Result<(), MessageError> {
         let private = reader.private()?;
         let name = contacts::name(&read::name(reader, here.own)?);
@@ -161,6 +164,9 @@ impl Link {
                 ),
                 Peer::Group(_) => {}
                 Peer::Account(account) if reader.denies_account(account)? => {}
+                Peer::Account(account)
+                    if account != here.own
+                        && !audience.includes(private, contact.peer, account)? => {}
                 Peer::Account(account) => {
                     for one in private.tox_devices_of(account)? {
                         let is_allowed =
@@ -176,7 +182,7 @@ impl Link {
                 }
             }
         }
-        self.load_members(reader, id, here)?;
+        self.load_members(reader, id, here, audience)?;
         self.set_friends(wanted, name, here.own);
         Ok(())
     }

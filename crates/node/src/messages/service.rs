@@ -23,7 +23,7 @@ use super::{
     changes, contacts,
     downloads::Downloads,
     groups, inbox,
-    link::Link,
+    link::{Link, ToxAudience},
     messenger::{Input, Inputs, Messenger, ToxState},
     outbox::{self, Here},
     requests,
@@ -79,7 +79,7 @@ struct Service<'a> {
 #[derive(Default)]
 struct Schedule {
     /// The store's generation when the friend list, and this device's Tox ID, were last up to date.
-    configured: Option<u64>,
+    configured: Option<(Option<u64>, ToxAudience)>,
     announced: Option<u64>,
     next_refresh: Millis,
     next_publish: Millis,
@@ -293,14 +293,19 @@ impl Service<'_> {
             return Ok(());
         };
         let generation = Some(reader.private()?.generation()?);
-        if self.due.configured != generation {
+        let inputs = (
+            generation,
+            ToxAudience::load(home, reader.private()?, here.now)?,
+        );
+        if self.due.configured.as_ref() != Some(&inputs) {
             self.link.configure(
                 &reader,
                 &Identity::load(home).map_err(FriendError::from)?,
                 id,
                 here,
+                &inputs.1,
             )?;
-            self.due.configured = generation;
+            self.due.configured = Some(inputs);
             self.disconnect(|_| true);
         }
         if home.changes().is_starting() {

@@ -20,6 +20,9 @@ use crate::sync::{
 pub struct Connectivity {
     /// How others reach it.
     pub reach: Reach,
+    /// Whether it leaves announcing the account to its mirrors.
+    #[serde(default)]
+    pub hidden: bool,
     /// Why the last relay refused or dropped it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub relay_error: Option<String>,

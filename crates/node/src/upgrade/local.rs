@@ -47,6 +47,7 @@ impl Home {
             .map(|key| key.address());
         Ok(self.store().write(|writer| {
             index_hosted_feeds(writer)?;
+            guard_shared_feeds(writer)?;
             confirm_draft_times(writer)?;
             if let Some((own, this)) = own.zip(this) {
                 suspect_copy(writer, self.path(), own)?;
@@ -82,6 +83,14 @@ fn index_hosted_feeds(writer: &Writer<'_>) -> Result {
         }
     }
     Ok(())
+}
+
+/// Up to 0.5.0, every peer was served the feeds of friends. A mirror opens the public ones again when its users ask.
+fn guard_shared_feeds(writer: &Writer<'_>) -> Result {
+    writer
+        .open_feeds()?
+        .into_iter()
+        .try_for_each(|account| writer.open_feed(account, false))
 }
 
 /// 0.3.0 kept no confirmed time for a scheduled draft. The time when it was saved has certainly come.

@@ -31,6 +31,18 @@ pub(crate) fn served(home: &Home) -> Served {
     Served::new(Arc::new(home)).unwrap()
 }
 
+/// What a peer with a right to an account's feed is served.
+pub(crate) struct Admitted(pub(crate) Served, pub(crate) Account);
+
+impl BlockSource for Admitted {
+    fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, ourspace_protocol::dag::SourceError> {
+        match self.0.get(cid)? {
+            None => self.0.get_guarded(cid, &[self.1].into()),
+            found => Ok(found),
+        }
+    }
+}
+
 /// A session backed by a block source.
 pub(crate) struct Line<'s> {
     from: &'s (dyn BlockSource + Sync),

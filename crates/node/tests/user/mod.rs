@@ -168,7 +168,7 @@ impl User {
     /// Takes an account's feed and files from another device, if it follows or owns the account.
     pub(crate) fn fetch(&self, from: &Self, account: Account) {
         let home = &**self.home();
-        let source = served(from.home());
+        let source = crate::peer::Admitted(served(from.home()), account);
         let is_own = account == self.account();
         if !is_own && self.snapshot().unwrap().follow(account).unwrap().is_none() {
             return;

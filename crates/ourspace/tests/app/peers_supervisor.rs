@@ -60,7 +60,7 @@ fn a_service_that_panics_is_reported_and_restarted_and_nothing_is_paid_twice() {
         .run(&["pay", STRANGER, "2", "--yes", "--wait", "0"]);
     chain.call("configure", json!([{}]));
 
-    assert_eq!(health(&ada).len(), 30);
+    assert_eq!(health(&ada).len(), 31);
     for service in health(&ada).iter().filter(|one| one.name != "network") {
         crash(&ada, &service.name);
     }

@@ -5,3 +5,4 @@ mod default_audience;
 mod peers_contacts;
 mod peers_friends;
 pub(crate) mod sources;
+mod strangers;

@@ -38,7 +38,10 @@ pub(crate) struct Home {
 impl Home {
     /// Starts a new account with some more options.
     pub(crate) fn start(host: Host, options: &[&str]) -> Self {
-        let shell = Shell::new();
+        Self::of(Shell::new(), host, options)
+    }
+
+    pub(crate) fn of(shell: Shell, host: Host, options: &[&str]) -> Self {
         let (child, said) = spawn(&shell, &host, options);
         Self {
             account: said["account"].as_str().unwrap().to_owned(),

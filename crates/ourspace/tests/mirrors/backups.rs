@@ -76,9 +76,11 @@ fn the_phrase_alone_finds_the_backup_with_messages_but_not_the_successor_phrase(
         .env
         .push(("OURSPACE_PASSWORD", "another password".to_owned()));
     let pasted = format!("\u{feff}{}\r\n", words.recovery.to_uppercase());
+    let bystander = crate::owner::node();
+    bystander.dial(&mirror);
     schema::holds(
         "restore",
-        &restore(&shell, &pasted, &["--peer", &bea.listen]).json(),
+        &restore(&shell, &pasted, &["--peer", &bystander.listen]).json(),
     );
     let has_phrases = |shell: &Shell| shell.run(&["phrases"]).ok().contains(&words.successor);
     assert!(has_phrases(&ada.shell) && !has_phrases(&shell));

@@ -155,6 +155,13 @@ fn idle_connections_hold_up_no_visitor() {
 fn web_links_work_in_the_app_after_the_mirror_is_gone() {
     let mut club = club();
     let (ada, site) = member(&club, "Ada");
+    ada.shell.run(&["host", "direct", "on"]).ok();
+    until("her own address in the link", || {
+        ada.shell
+            .run(&["invite"])
+            .out
+            .contains(ada.listen.rsplit('/').next().unwrap())
+    });
     let post = ada.post(&["Hello"]);
     let link = format!("{site}posts/{post}/#ourspace:{}/{post}", ada.account);
     assert!(Guest::enter(&ada.app).page("/").contains(&link));

@@ -9,6 +9,7 @@ mod nodes_killed_slow;
 mod peers_gittorrent;
 mod peers_gittorrent_hostile;
 mod peers_gittorrent_lab;
+mod peers_hidden;
 mod peers_hostile_slow;
 mod peers_http;
 mod peers_internet;

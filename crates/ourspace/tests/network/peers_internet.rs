@@ -19,7 +19,7 @@ use ourspace_testkit::{
 };
 
 /// The lab's IPFS network, and no Mainline DHT.
-const IPFS: [&str; 3] = ["--ipfs-peer", Internet::BOOTSTRAP, "--no-rendezvous"];
+pub(super) const IPFS: [&str; 3] = ["--ipfs-peer", Internet::BOOTSTRAP, "--no-rendezvous"];
 
 fn internet(kubos: usize, records: &[&str]) -> Internet {
     eprintln!("Kubo {}", PublicKubo::version().unwrap());

@@ -112,6 +112,8 @@ fn a_restore_revokes_the_device_that_it_replaces_unless_the_user_has_it() {
 
     let (revokes, shell) = restored(&[]);
     assert_eq!(revokes, device(&lost.shell));
+    let early = shell.json(&["post", "--audience=friends", "Typed at once"]);
+    schema::holds("held-item", &early);
     let new = without_tox(shell);
     until("the revocation", || {
         listed(&new, &lost.shell)["state"] == "revoked"
@@ -120,6 +122,9 @@ fn a_restore_revokes_the_device_that_it_replaces_unless_the_user_has_it() {
     // The friends of the backup need no confirmation.
     until("the friend", || !has_banner(&new, "onfirm"));
     assert!(reaches_reader(&new, &bea, "Secret") && reads(&bea, ada, "After the backup"));
+    until("the post that has waited", || {
+        reads(&bea, ada, "Typed at once")
+    });
     send(&bea, ada, "For the new device");
     until("the message", || {
         conversation(&new, &bea.account, "text") == ["For the new device"]
@@ -130,8 +135,26 @@ fn a_restore_revokes_the_device_that_it_replaces_unless_the_user_has_it() {
     until("the revocation at the lost device", || {
         list(&lost.shell.json(&["status"])["problems"]).contains(&json!("revoked"))
     });
-    assert!(!reads(&lost, ada, "Secret"));
+    assert!(!reads(&lost, ada, "Secret") && !reads(&lost, ada, "Typed at once"));
     assert!(conversation(&lost, &bea.account, "text").is_empty());
+}
+
+#[test]
+fn a_return_by_phrase_asks_about_the_earlier_device() {
+    let (words, shell) = Phrases::create();
+    let mut old = without_tox(shell);
+    let follower = owner::node();
+    old.post(&["Before"]);
+    follower.follow(&old.account, &old);
+    follower.wait_for_feed(&old);
+    old.kill();
+    let new = beside(words.restore().1, &follower);
+    until("the question", || has_banner(&new, "Do you still have it?"));
+    assert_eq!(listed(&new, &old.shell)["may_be_lost"], true);
+    new.shell
+        .run(&["device", "approve", &device(&old.shell)])
+        .ok();
+    assert!(!has_banner(&new, "Do you still have it?"));
 }
 
 /// An account whose owner is off, and a follower who has the owner's post and a thief's.

@@ -75,7 +75,16 @@ fn tables(shell: &Shell) -> BTreeMap<String, Vec<Row>> {
     let mut python = Command::new("python3");
     python.args(["-c", include_str!("../peers/tables.py")]);
     let output = python.arg(shell.home().join("store.db")).output().unwrap();
-    serde_json::from_str(Done::of(&output).ok()).unwrap()
+    let mut tables: BTreeMap<String, Vec<Row>> =
+        serde_json::from_str(Done::of(&output).ok()).unwrap();
+    // The directory blocks of friends' feeds move between these two, and each counts its own uses.
+    let quiet = tables.remove("node_quiet").unwrap_or_default();
+    let blocks = tables.entry("node".to_owned()).or_default();
+    blocks.extend(quiet);
+    for row in blocks {
+        row.remove("uses");
+    }
+    tables
 }
 
 fn unpack(home: &str) -> Shell {

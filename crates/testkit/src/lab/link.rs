@@ -3,7 +3,7 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BinaryHeap, HashMap},
+    collections::{BinaryHeap, HashMap, HashSet},
     net::Ipv4Addr,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
@@ -70,6 +70,8 @@ struct State {
     random: Random,
     ports: HashMap<Ipv4Addr, mpsc::Sender<Packet>>,
     traffic: Traffic,
+    /// The source and destination of every packet so far.
+    flows: HashSet<(Ipv4Addr, Ipv4Addr)>,
     order: u64,
 }
 
@@ -97,6 +99,7 @@ impl Link {
             random: Random::new(8),
             ports: HashMap::new(),
             traffic: Traffic::default(),
+            flows: HashSet::new(),
             order: 0,
         };
         Ok(Self {
@@ -132,6 +135,10 @@ impl Link {
 
     pub(super) fn traffic(&self) -> Traffic {
         lock(&self.state).traffic
+    }
+
+    pub(super) fn has_sent(&self, from: Ipv4Addr, to: Ipv4Addr) -> bool {
+        lock(&self.state).flows.contains(&(from, to))
     }
 
     pub(super) fn set_weather(&self, weather: Weather) {
@@ -181,6 +188,7 @@ fn destination(packet: &[u8]) -> Option<Ipv4Addr> {
 
 impl State {
     fn carry(&mut self, from: Ipv4Addr, to: Ipv4Addr, bytes: &[u8]) {
+        self.flows.insert((from, to));
         let part = |host: Ipv4Addr| self.parts.get(&host).copied().unwrap_or(0);
         let Some(port) = self.ports.get(&to).filter(|_| part(from) == part(to)) else {
             self.traffic.refused += 1;

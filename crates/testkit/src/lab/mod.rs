@@ -168,6 +168,12 @@ impl Lab {
         self.link.heal();
     }
 
+    /// Whether one host has addressed a packet to another.
+    #[must_use]
+    pub fn has_sent(&self, from: &Host, to: &Host) -> bool {
+        self.link.has_sent(from.address(), to.address())
+    }
+
     /// Link statistics so far.
     #[must_use]
     pub fn traffic(&self) -> Traffic {

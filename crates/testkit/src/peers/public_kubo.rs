@@ -139,6 +139,22 @@ impl PublicKubo {
         }
     }
 
+    /// The peer IDs that the DHT names as providers of a CID.
+    ///
+    /// # Errors
+    /// If it is not [current](Self::is_current).
+    pub fn providers(&self, cid: &str) -> Result<Vec<String>> {
+        let Program::Current(daemon) = &self.program else {
+            anyhow::bail!("this needs a current Kubo");
+        };
+        let mut command = ipfs(&self.host, &daemon.program, daemon.repo.path());
+        let output = command.args(["routing", "findprovs", cid]).output()?;
+        Ok(String::from_utf8(output.stdout)?
+            .lines()
+            .map(str::to_owned)
+            .collect())
+    }
+
     /// Finds providers of a folder and writes it to `into`, which must not exist.
     ///
     /// # Errors

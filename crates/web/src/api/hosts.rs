@@ -29,6 +29,16 @@ pub(super) const ROUTES: &[Route] = &[
     taking(
         route(
             "PATCH",
+            "/hosts",
+            "Choose whether strangers reach this device directly, or only its mirrors.",
+            Some("host"),
+            set_direct,
+        ),
+        "host_direct",
+    ),
+    taking(
+        route(
+            "PATCH",
             "/hosts/{mirror}",
             "Choose whether a mirror is told the user's friends and contacts.",
             Some("host"),
@@ -246,6 +256,13 @@ pub(super) struct Change {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+pub(super) struct Direct {
+    /// Whether strangers reach this device, and so learn its IP address.
+    direct: bool,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Quota {
     /// Bytes of text, media and backups.
     quota: u64,
@@ -293,6 +310,12 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         all_devices,
     ))?;
     status(call).map(Answer::made)
+}
+
+fn set_direct(call: &ApiCall) -> Result<Answer, Problem> {
+    let Direct { direct } = call.object()?;
+    node(call)?.hosts().set_direct(direct)?;
+    status(call)
 }
 
 fn change(call: &ApiCall) -> Result<Answer, Problem> {

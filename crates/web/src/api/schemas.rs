@@ -348,6 +348,7 @@ const REQUESTS: &[Entry] = schemas! {
     "guardian_release" as GuardianRelease: super::recovery::Release;
     /// A mirror's options.
     "host_change" as HostChange: super::hosts::Change;
+    "host_direct" as HostDirect: super::hosts::Direct;
     /// How many guests a user may invite.
     "host_allowance" as HostAllowance: super::hosts::Allowance;
     /// A file to remove from a mirror.

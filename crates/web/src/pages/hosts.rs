@@ -18,6 +18,7 @@ const PATH: &str = "/settings/mirror";
 struct Page {
     shell: Shell,
     tor_only: bool,
+    is_hidden: bool,
     suggests_backup: bool,
     has_pending_phrases: bool,
     /// A new guest code, after its instructions.
@@ -65,6 +66,11 @@ pub(super) struct Change {
 }
 
 #[derive(Deserialize)]
+pub(super) struct Direct {
+    direct: bool,
+}
+
+#[derive(Deserialize)]
 pub(super) struct Chosen {
     id: String,
     #[serde(default)]
@@ -99,19 +105,14 @@ fn render(request: &PageRequest, code: Option<HostPairing>) -> PageResult {
             host,
         )
     };
+    let status = request.node().hosts().status()?;
     html(&Page {
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
         suggests_backup: request.node().hosts().suggests_backup()?,
         has_pending_phrases: request.node().phrases().are_pending()?,
         tor_only: snapshot.is_tor_only()?,
-        hosts: request
-            .node()
-            .hosts()
-            .status()?
-            .hosts
-            .into_iter()
-            .map(explain)
-            .collect(),
+        is_hidden: status.hidden,
+        hosts: status.hosts.into_iter().map(explain).collect(),
         code: code.map(|code| (Explain(words).host_pairing(&code), code.code)),
     })
 }
@@ -130,6 +131,11 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
         })
         .await;
     request.answer(|_| result.map(|()| go(PATH))).await
+}
+
+pub(super) fn set_direct(request: &PageRequest, Form(form): Form<Direct>) -> PageResult {
+    request.node().hosts().set_direct(form.direct)?;
+    Ok(go(PATH))
 }
 
 pub(super) fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {

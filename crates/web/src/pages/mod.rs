@@ -301,6 +301,7 @@ fn settings_and_access() -> Router<Arc<AppState>> {
             "/settings/mirror/invite",
             get(Blocking(hosts::page)).post(hosts::invite),
         )
+        .route("/settings/mirror/direct", post(Blocking(hosts::set_direct)))
         .route("/settings/mirror/change", post(Blocking(hosts::change)))
         .route("/moves/review", post(Blocking(moves::review)))
         .route("/devices/ask", post(Blocking(devices::ask)))

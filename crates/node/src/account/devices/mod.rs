@@ -191,6 +191,8 @@ pub struct DeviceView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub approved_after: Option<String>,
+    /// Whether this device, made from the recovery phrase, may have replaced it. Approve or revoke it.
+    pub may_be_lost: bool,
     /// The confirmation code that it needs after another device's revocation, until it has used that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<String>,
@@ -219,12 +221,14 @@ pub fn list(home: &Home, now: Millis) -> Result<Vec<DeviceView>, DevicesError> {
             && heads.iter().all(|head| head.signer() != device)
             && keys.iter().all(|key| key.device != device)
     };
+    let earlier = account::problems::earlier_devices(home, reader.private()?, now)?;
     let view = |signed: &Verified<SignedGrant>| {
         let grant = &signed.get().grant;
         let approval = (grant.epoch == epoch).then(|| own.approval(grant.device));
         let seen = own.entry(grant.device).map_or(now, |one| one.seen);
         DeviceView {
             approval,
+            may_be_lost: earlier.contains(&grant.device),
             answer: lacks_grant(grant).then(|| encode_answer(signed.get())),
             approved_after: (approval == Some(DeviceApproval::Pending))
                 .then(|| rfc3339(seen + device_trust::DELAY)),

@@ -7,6 +7,7 @@ pub(crate) mod alert_rules;
 pub(crate) mod attachments;
 pub(crate) mod backup_schedule;
 pub(crate) mod link_client;
+pub(crate) mod locations;
 mod safety;
 pub(crate) mod web_push;
 
@@ -30,7 +31,9 @@ use self::{
 pub(crate) use super::view::domain;
 use super::{BackupCause, HostError, HostState, MirrorAddress, alerts, handles};
 use crate::{
-    account::problems::HOSTS, home::Home, identity::vault, publishing::mailbox::DEMO_SETTING,
+    home::{Home, mirrors::HOSTS},
+    identity::vault,
+    publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,
 };
 
@@ -66,6 +69,9 @@ pub(crate) struct Host {
     /// Whether leaving it also ends its use by the account's other devices.
     #[serde(default)]
     pub(crate) all_devices: bool,
+    /// Whether the user has chosen not to hide behind it.
+    #[serde(default)]
+    pub(crate) is_direct: bool,
     #[serde(default)]
     pub(crate) backup: Schedule,
 }
@@ -181,6 +187,7 @@ impl Host {
             is_gone: false,
             successor: None,
             all_devices: false,
+            is_direct: false,
             backup: Schedule::default(),
         }
     }
@@ -289,8 +296,32 @@ impl Host {
             .filter_map(|text| text.parse().ok())
     }
 
-    /// The current request, and the number of accounts that do not fit in it. Quiet follows are never
+    /// The accounts whose feeds it should keep, and the number of those beyond its limit. Quiet follows are never
     /// named, unless they are friends, contacts or the recipients of a notice.
+    pub(crate) fn accounts(
+        &self,
+        reader: &Reader<'_>,
+        own: Account,
+    ) -> Result<(Vec<Account>, usize), StoreError> {
+        let mut accounts = Vec::new();
+        if self.contacts {
+            accounts.extend(BTreeSet::from_iter(friends_and_contacts(reader)?));
+            accounts.extend(
+                reader
+                    .notice_recipients()?
+                    .into_iter()
+                    .map(|(account, _)| account),
+            );
+        }
+        accounts.extend(&reader.follow_modes()?.public);
+        let mut seen: BTreeSet<Account> = reader.setting(DEMO_SETTING)?.unwrap_or_default();
+        accounts.retain(|account| *account != own && seen.insert(*account));
+        let skipped = accounts.len().saturating_sub(MAX_ACCOUNTS);
+        accounts.truncate(MAX_ACCOUNTS);
+        Ok((accounts, skipped))
+    }
+
+    /// The current request, and the number of accounts that do not fit in it.
     pub(crate) fn request(
         &self,
         reader: &Reader<'_>,
@@ -307,29 +338,12 @@ impl Host {
                 .map(Action::Redirect);
             return Ok((request, 0));
         }
-        let mut accounts = Vec::new();
-        if self.contacts {
-            let contacts: BTreeSet<Account> = friends_and_contacts(reader)?.into_iter().collect();
-            accounts.extend(contacts);
-            accounts.extend(
-                reader
-                    .notice_recipients()?
-                    .into_iter()
-                    .map(|(account, _)| account),
-            );
-        }
-        accounts.extend(
-            reader
-                .follows()?
-                .iter()
-                .filter(|one| !one.quiet)
-                .map(|one| one.account),
-        );
-        let mut seen: BTreeSet<Account> = reader.setting(DEMO_SETTING)?.unwrap_or_default();
-        accounts.retain(|account| *account != own && seen.insert(*account));
-        let skipped = accounts.len().saturating_sub(MAX_ACCOUNTS);
-        accounts.truncate(MAX_ACCOUNTS);
-        request.accounts = accounts;
+        let (accounts, skipped) = self.accounts(reader, own)?;
+        let public = &reader.follow_modes()?.public;
+        let (public, secret): (Vec<_>, Vec<_>) =
+            accounts.into_iter().partition(|one| public.contains(one));
+        request.public = public.len();
+        request.accounts = [secret, public].concat();
         request.root = reader
             .root(own)?
             .map(|root| root.cid.to_string())

@@ -1,7 +1,7 @@
 //! Turns the users' lists of accounts into a mirror's follows.
 //!
-//! Users' feeds are pinned and announced. The others are served like a friend's, without provider
-//! records, which would tell everybody whom the users know.
+//! Users' feeds are pinned and announced. The others have no provider records, which would tell everybody whom
+//! the users know. Those that no user follows publicly are guarded (spec 8.14).
 
 use std::collections::BTreeSet;
 
@@ -25,16 +25,20 @@ pub(crate) fn wanted(user: &User) -> BTreeSet<Account> {
 pub(super) fn update(
     writer: &Writer<'_>,
     user: &User,
+    old: Option<&User>,
     own: Account,
     now: Millis,
 ) -> Result<(), StoreError> {
     let private = writer.private();
     let before = BTreeSet::from_iter(private.hosted_feeds(user.account)?);
     let after = wanted(user);
-    for &account in before
-        .symmetric_difference(&after)
-        .chain([&user.account])
-        .filter(|account| **account != own)
+    let was_public = BTreeSet::from_iter(old.into_iter().flat_map(User::public_follows));
+    let public = BTreeSet::from_iter(user.public_follows());
+    let changed = &(&before ^ &after) | &(&was_public ^ &public);
+    for account in changed
+        .into_iter()
+        .chain([user.account])
+        .filter(|account| *account != own)
     {
         private.set_hosted_feed(user.account, account, after.contains(&account))?;
         if !private.is_hosted_feed(account)? {
@@ -43,6 +47,8 @@ pub(super) fn update(
             private.measure_hosted(account)?;
         } else if !writer.denies_account(account)? {
             keep(writer, account, now)?;
+            let is_open = public.contains(&account) || is_followed_publicly(writer, account)?;
+            writer.open_feed(account, is_open)?;
         }
     }
     Ok(())
@@ -65,4 +71,14 @@ fn keep(writer: &Writer<'_>, account: Account, now: Millis) -> Result<(), StoreE
         writer.put_follow(&follow)?;
     }
     writer.share_feed(account, true)
+}
+
+fn is_followed_publicly(writer: &Writer<'_>, account: Account) -> Result<bool, StoreError> {
+    for user in writer.private().users_of_feed(account)? {
+        let user = writer.setting::<User>(&key(user))?;
+        if user.is_some_and(|user| user.public_follows().any(|one| one == account)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }

@@ -361,10 +361,16 @@ fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<()
         communities::release(writer, account, |_, _| true)?;
         writer.private().remove_hosted_links(account)?;
         writer.private().remove_hosted_limits(account)?;
-        return Ok(feeds::update(writer, user, home.account()?, now)?);
+        return Ok(feeds::update(
+            writer,
+            user,
+            old.as_ref(),
+            home.account()?,
+            now,
+        )?);
     }
     writer.put_setting(&key(account), user)?;
-    feeds::update(writer, user, home.account()?, now)?;
+    feeds::update(writer, user, old.as_ref(), home.account()?, now)?;
     // A cache that is now too large shrinks with its feed's next version.
     Ok(quota::apply(home, writer, user).map(drop)?)
 }

@@ -46,6 +46,9 @@ pub(crate) struct Device {
     pub(crate) peer: String,
     pub(super) seen: Millis,
     accounts: Vec<Account>,
+    /// How many of the last of them it follows publicly.
+    #[serde(default)]
+    public: usize,
     /// Other accounts that it has resolved through the mirror and when, newest first.
     #[serde(default)]
     lookups: Vec<(Account, Millis)>,
@@ -74,6 +77,14 @@ impl User {
                 .map(|(account, _)| account),
         );
         all
+    }
+
+    /// The accounts that a device follows publicly.
+    pub(super) fn public_follows(&self) -> impl Iterator<Item = Account> {
+        let devices = self.devices.values();
+        devices
+            .flat_map(|one| one.accounts.iter().rev().take(one.public))
+            .copied()
     }
 
     pub(super) fn apply(&mut self, request: &Request, grant: &Grant, peer: &str, now: Millis) {
@@ -108,6 +119,7 @@ impl User {
         if is_full {
             device.rules.take_if(|_| request.rules.is_none());
             device.accounts.clone_from(&request.accounts);
+            device.public = request.public;
             device.alerts = request
                 .alerts
                 .as_ref()

@@ -8,11 +8,11 @@ use ourspace_e2ee::{
 use ourspace_protocol::{
     account::Account,
     time::MAX_MILLIS,
-    tox::{ToxId, ToxKey},
+    tox::{Peer, ToxId, ToxKey},
 };
 use ourspace_store::{Private, Reader, StoreError};
 
-use super::{Link, WINDOW};
+use super::{Link, ToxAudience, WINDOW};
 use crate::home::catch_up::CatchUp;
 use crate::{
     identity::successors,
@@ -32,14 +32,23 @@ impl Link {
         reader: &Reader<'_>,
         id: ToxId,
         here: Here,
+        audience: &ToxAudience,
     ) -> Result<(), StoreError> {
         let private = reader.private()?;
         self.members.clear();
         let groups = Group::all(private)?
             .into_iter()
             .filter(|one| one.state(here.own) == ChatState::Joined);
-        for account in groups.flat_map(|one| Vec::from_iter(one.tox_members(here.own, here.now))) {
-            if !reader.denies_account(account)?
+        let members = |group: Group| {
+            Vec::from_iter(
+                group
+                    .tox_members(here.own, here.now)
+                    .map(|account| (Peer::Group(group.id.0), account)),
+            )
+        };
+        for (group, account) in groups.flat_map(members) {
+            if audience.includes(private, group, account)?
+                && !reader.denies_account(account)?
                 && successors::suspension(private, account)?.is_none()
             {
                 for one in private

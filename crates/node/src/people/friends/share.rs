@@ -1,6 +1,6 @@
 //! Key distribution: new audience keys, and the keys and state that a device lacks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{
     Key,
@@ -91,6 +91,7 @@ pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
     let roster = Roster::load(session.private, session.own)?;
     follows::sync(session, &roster)?;
     backfill(session, &roster)?;
+    renew_token(session, &roster)?;
     for (_, id) in session
         .private
         .carriers(CarrierState::Obsolete, MAX_DELETIONS)?
@@ -107,6 +108,7 @@ fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendErro
     let private = session.private;
     let own = session.own;
     let keys = private.audience_keys(own)?;
+    let token = private.feed_token(own)?;
     let mut by_keys: BTreeMap<Vec<usize>, Vec<Recipient>> = BTreeMap::new();
 
     for mut device in private
@@ -124,10 +126,11 @@ fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendErro
         }
         device.shared = shared;
         private.update_recipient(&device)?;
-        let covered = keys
-            .iter()
-            .enumerate()
-            .filter(|(_, key)| access.iter().any(|one| one.covers(key)));
+        let covered = keys.iter().enumerate().filter(|(_, key)| {
+            access
+                .iter()
+                .any(|one| one.covers(key) || token.as_ref() == Some(key))
+        });
         by_keys
             .entry(covered.map(|(at, _)| at).collect())
             .or_default()
@@ -144,6 +147,61 @@ fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendErro
         }
     }
     Ok(())
+}
+
+/// Gives the friends a new feed token (spec 8.14) if there is none, or if a friend or a device has been shut out.
+fn renew_token(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendError> {
+    let (private, owner) = (session.private, session.own);
+    let current = private.feed_token(owner)?;
+    let mut devices = readers(session, roster, AudienceId::FRIENDS)?;
+    if current.is_none() && devices.iter().all(|one| one.account == owner) {
+        return Ok(());
+    }
+    let ended = private
+        .memberships()?
+        .into_iter()
+        .filter(|one| one.audience == AudienceId::FRIENDS && !one.active);
+    let revoked = devices
+        .iter()
+        .filter(|one| one.epoch > 0)
+        .map(|one| (one.account, one.epoch));
+    let exclusions =
+        BTreeSet::from_iter(ended.map(|one| (one.account, one.changed)).chain(revoked));
+    let bytes = exclusions
+        .iter()
+        .flat_map(|(account, when)| account.0.into_iter().chain(when.to_be_bytes()));
+    let recipients = sha256(&Vec::from_iter(bytes));
+    let key = match (private.sending_key(AudienceId::TOKEN)?, current) {
+        (Some(last), Some(_)) if last.recipients == recipients => return Ok(()),
+        // Another device has made it.
+        (None, Some(current)) => current.key,
+        (_, current) => {
+            let created = current.map_or(0, |one| one.created + 1).max(session.now);
+            let key = session.rng.key();
+            let new = AudienceKey {
+                owner,
+                audience: AudienceId::TOKEN,
+                created,
+                key: key.clone(),
+            };
+            private.put_audience_key(&new)?;
+            session.send(
+                &Message {
+                    keys: vec![new],
+                    ..Message::default()
+                },
+                &mut devices,
+            )?;
+            key
+        }
+    };
+    let sending = SendingKey {
+        key,
+        recipients,
+        generation: 0,
+        expires: 0,
+    };
+    Ok(private.put_sending_key(AudienceId::TOKEN, &sending)?)
 }
 
 /// The key to encrypt with now: the last one if its recipients are unchanged, else a new one. This

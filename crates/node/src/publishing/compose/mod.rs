@@ -26,7 +26,7 @@ pub(crate) use inline::mentioned_names;
 pub use inline::opens_mention;
 pub use inline::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 pub use places::lies_at;
-pub(crate) use places::set_location;
+pub(crate) use places::{change_locations, set_location};
 pub(crate) use post::{hide_placeholders, new_item, post_then, published_in, remember};
 pub use post::{post, preview, published};
 pub use profile::{ProfileEdit, edit_profile};

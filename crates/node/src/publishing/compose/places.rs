@@ -11,6 +11,9 @@ use crate::{
     publishing::publish::{PublishError, Published, When, publish_after},
 };
 
+/// Keeps two services from replacing the list at the same time.
+static UPDATING: Mutex<()> = Mutex::new(());
+
 /// Publishes the feed's locations (website and node addresses), replacing the previous list.
 ///
 /// # Errors
@@ -56,8 +59,6 @@ pub(crate) fn set_location(
     setting: &str,
     new: Option<&str>,
 ) -> Result<bool, PublishError> {
-    // Two services must not replace the list at the same time.
-    static UPDATING: Mutex<()> = Mutex::new(());
     let _updating = UPDATING.lock().unwrap_or_else(PoisonError::into_inner);
     let reader = home.store().read()?;
     let old: Option<String> = reader.setting(setting)?;
@@ -89,4 +90,26 @@ pub(crate) fn set_location(
             .write(|writer| writer.remove_setting(setting))?;
     }
     Ok(wanted != listed)
+}
+
+/// Publishes the locations if `change` alters them, and says whether it has.
+pub(crate) fn change_locations(
+    home: &Home,
+    now: impl FnOnce() -> Millis,
+    change: impl FnOnce(&mut Vec<String>),
+) -> Result<bool, PublishError> {
+    let _updating = UPDATING.lock().unwrap_or_else(PoisonError::into_inner);
+    let heads = home
+        .store()
+        .read()?
+        .heads(home.account().map_err(IdentityError::from)?)?;
+    let Some(listed) = heads.newest().map(|head| &head.record().locations) else {
+        return Ok(false);
+    };
+    let mut wanted = listed.clone();
+    change(&mut wanted);
+    if wanted != *listed {
+        lies_at(home, now(), &wanted)?;
+    }
+    Ok(wanted != *listed)
 }

@@ -340,6 +340,13 @@ impl Discovery {
                 has_record.is_some()
             });
         }
+        let is_concealed = |account: &Account| {
+            presence
+                .accounts
+                .get(account)
+                .is_some_and(|one| one.is_concealed)
+        };
+        needs.retain(|target, _| !target.as_ref().is_some_and(is_concealed));
         let State {
             attempts, pending, ..
         } = &mut *state;

@@ -29,6 +29,7 @@ mod batch;
 mod disk_problem;
 mod error;
 mod fetch;
+mod guarded;
 mod index;
 mod large;
 mod lost;

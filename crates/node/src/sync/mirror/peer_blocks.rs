@@ -5,11 +5,12 @@
 //! soon reported as missing and fetched elsewhere.
 
 use std::{
-    collections::HashMap,
+    collections::{BTreeSet, HashMap},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use ourspace_protocol::{
+    account::Account,
     dag::{BlockSource, Cid, SourceError},
     limits::CHUNK_BYTES,
 };
@@ -81,6 +82,14 @@ impl BlockSource for PeerBlocks {
         };
         self.remember(*cid, state.unwrap_or(Piece::Sent));
         Ok(Some(bytes))
+    }
+
+    fn get_guarded(
+        &self,
+        cid: &Cid,
+        feeds: &BTreeSet<Account>,
+    ) -> Result<Option<Vec<u8>>, SourceError> {
+        self.served.get_guarded(cid, feeds)
     }
 
     fn length(&self, cid: &Cid) -> Result<Option<usize>, SourceError> {

@@ -6,7 +6,7 @@
 //! CID.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::{BTreeSet, HashMap, VecDeque},
     convert::Infallible,
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
@@ -28,14 +28,14 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Feed, Place, Reader, StoreError};
 
-use super::past::Past;
+use super::{guarded::Directories, past::Past};
 use crate::home::{Home, HomeError};
 
 /// Size of the rendered block cache, in bytes. Peers usually request adjacent blocks.
 const CACHE_BYTES: usize = 8 << 20;
 
-/// Serves the user's feed and all public mirrors to any peer. Never serves quiet follows or
-/// deny-listed blocks.
+/// Serves the user's feed and all public mirrors to any peer, and a guarded feed to a caller that names it.
+/// Never serves deny-listed blocks.
 ///
 /// Rendered blocks are checked against their CID, so pages that do not match their sources are not
 /// served. Earlier versions of the user's feed stay available for some minutes, for fetches in
@@ -46,6 +46,7 @@ pub struct Served {
     own: Account,
     held: Mutex<BlockCache>,
     past: Mutex<Past>,
+    directories: Directories,
 }
 
 /// Cache of recently rendered blocks.
@@ -110,6 +111,7 @@ impl Served {
             own,
             held: Mutex::default(),
             past: Mutex::default(),
+            directories: Directories::default(),
         })
     }
 
@@ -160,15 +162,40 @@ impl Served {
         {
             return Ok(Some(bytes.to_vec()));
         }
-        if let Some(bytes) = self.made(&reader, cid, |_| true)? {
+        if let Some(bytes) = self.made(&reader, cid, |account| reader.is_open(self.own, account))? {
             return Ok(Some(bytes));
         }
         self.past().find(&self.home, self.own, &reader, |before| {
             match before.open_node(cid)? {
                 Some(bytes) => Ok(Some(bytes)),
-                None => self.made(before, cid, |account| account == self.own),
+                None => self.made(before, cid, |account| Ok(account == self.own)),
             }
         })
+    }
+
+    /// Looks up a block of some guarded feeds, without verifying it.
+    fn of_guarded(
+        &self,
+        cid: &Cid,
+        feeds: &BTreeSet<Account>,
+    ) -> Result<Option<Vec<u8>>, ServeError> {
+        let reader = self.home.store().read()?;
+        if reader.denies(cid)? {
+            return Ok(None);
+        }
+        if let Some(bytes) = assets().get(cid) {
+            return Ok(Some(bytes.clone()));
+        }
+        if let Some(bytes) = self.directories.stored_block(&reader, cid, feeds)? {
+            return Ok(Some(bytes));
+        }
+        if let Some((account, bytes)) = self.held(cid)
+            && feeds.contains(&account)
+            && self.is_held_rightly(&reader, account)?
+        {
+            return Ok(Some(bytes.to_vec()));
+        }
+        self.made(&reader, cid, |account| Ok(feeds.contains(&account)))
     }
 
     /// Regenerates a block from the feeds of the accounts that `of` accepts.
@@ -176,17 +203,19 @@ impl Served {
         &self,
         reader: &Reader<'_>,
         cid: &Cid,
-        of: impl Fn(Account) -> bool,
+        of: impl Fn(Account) -> Result<bool, StoreError>,
     ) -> Result<Option<Vec<u8>>, ServeError> {
         for (account, place) in reader.candidates(cid)? {
-            if !of(account) || !reader.is_open(self.own, account)? {
+            if !of(account)? {
                 continue;
             }
             self.is_held_rightly(reader, account)?;
             for (path, bytes) in render(reader, account, &place, cid)? {
                 self.hold(account, &path, &bytes);
             }
-            if let Some((_, bytes)) = self.held(cid) {
+            if let Some((whose, bytes)) = self.held(cid)
+                && of(whose)?
+            {
                 return Ok(Some(bytes.to_vec()));
             }
         }
@@ -254,6 +283,15 @@ impl Served {
 impl BlockSource for Served {
     fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError> {
         self.find(cid).map_err(SourceError::new)
+    }
+
+    fn get_guarded(
+        &self,
+        cid: &Cid,
+        feeds: &BTreeSet<Account>,
+    ) -> Result<Option<Vec<u8>>, SourceError> {
+        let found = self.of_guarded(cid, feeds).map_err(SourceError::new)?;
+        Ok(found.filter(|bytes| cid.matches(bytes)))
     }
 }
 

@@ -122,7 +122,8 @@ pub fn mirrors_of(
             display_name: reader.feed(account)?.profile()?.display_name.value,
             mirrored,
             posts: reader.counts(account)?.posts,
-            served: reader.is_open(own, account)?,
+            served: reader.is_open(own, account)?
+                || reader.follow_modes()?.shared.contains(&account),
             state: StateView {
                 settled: !trees.is_empty() && trees.iter().all(is_whole),
                 behind: heads.newest().is_some_and(|newest| wanted.contains(newest)),

@@ -28,9 +28,20 @@ pub(super) struct Seen {
     friends: Vec<Account>,
 }
 
+/// Who may learn that the node has a feed (spec 8.14).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Exposure {
+    /// Everybody, through provider records.
+    Listed,
+    /// Every connected peer.
+    Open,
+    /// The peers with a right to it.
+    Guarded,
+}
+
 pub(super) struct Follows {
-    /// The user's account and public follows (true), and friends and contacts who are followed quietly (false).
-    pub(super) pushed: BTreeMap<Account, bool>,
+    /// The user's account and public follows, and the friends and contacts who are followed quietly.
+    pub(super) pushed: BTreeMap<Account, Exposure>,
     /// The other quiet follows, which are polled.
     pub(super) quiet: BTreeSet<Account>,
 }
@@ -51,15 +62,24 @@ pub(super) struct LocalState {
 
 pub(super) fn follows(home: &Home, seen: &Seen) -> Result<Follows, HomeError> {
     let follows = home.store().read()?.follow_modes()?;
-    let mut pushed = BTreeMap::from_iter(follows.public.iter().map(|account| (*account, true)));
-    pushed.insert(home.account()?, true);
+    let mut pushed = BTreeMap::from_iter(
+        follows
+            .public
+            .iter()
+            .map(|account| (*account, Exposure::Listed)),
+    );
+    pushed.insert(home.account()?, Exposure::Listed);
     let mut quiet = follows.quiet.clone();
     let subscribed = match home.is_mirror_only()? {
         true => quiet.iter().copied().collect(),
         false => seen.friends.clone(),
     };
     for friend in subscribed {
-        pushed.extend(quiet.remove(&friend).then_some((friend, false)));
+        let exposure = match follows.open.contains(&friend) {
+            true => Exposure::Open,
+            false => Exposure::Guarded,
+        };
+        pushed.extend(quiet.remove(&friend).then_some((friend, exposure)));
     }
     Ok(Follows { pushed, quiet })
 }
@@ -109,11 +129,13 @@ fn reconcile(home: &Home, now: Millis) -> bool {
 }
 
 /// Tests whether a map lacks each of an ascending sequence of entries, in one pass.
-pub(super) fn is_outside(map: &BTreeMap<Account, bool>) -> impl FnMut(&Account, &mut bool) -> bool {
+pub(super) fn is_outside(
+    map: &BTreeMap<Account, Exposure>,
+) -> impl FnMut(&Account, &mut Exposure) -> bool {
     let mut rest = map.iter().peekable();
-    move |account, public| {
+    move |account, exposure| {
         while rest.next_if(|(one, _)| *one < account).is_some() {}
-        rest.next_if(|(one, mode)| *one == account && **mode == *public)
+        rest.next_if(|(one, mode)| *one == account && **mode == *exposure)
             .is_none()
     }
 }

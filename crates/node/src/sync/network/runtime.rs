@@ -23,7 +23,7 @@ use super::{
     announcements::Outcome,
     fetch_queue::Work,
     jobs::{Done, Tools},
-    local_state::{self, has_failed, is_outside},
+    local_state::{self, Exposure, has_failed, is_outside},
     older, own_records,
     polling::Rounds,
     rate_limit::Shares,
@@ -57,7 +57,7 @@ pub struct Runtime {
     events: EventBus,
     own: Account,
     /// The accounts whose announcements are pushed here, and whether each is followed publicly.
-    joined: BTreeMap<Account, bool>,
+    joined: BTreeMap<Account, Exposure>,
     work: Work,
     seen: local_state::Seen,
     rounds: Rounds,
@@ -431,27 +431,27 @@ impl Runtime {
     }
 
     /// Joins and leaves gossip topics.
-    async fn subscribe(&mut self, mut wanted: BTreeMap<Account, bool>) -> Result<(), HomeError> {
+    async fn subscribe(
+        &mut self,
+        mut wanted: BTreeMap<Account, Exposure>,
+    ) -> Result<(), HomeError> {
         let left = Vec::from_iter(self.joined.extract_if(.., is_outside(&wanted)));
         for (account, _) in left {
             self.parts.push.leave(account).await;
         }
         let new = Vec::from_iter(wanted.extract_if(.., is_outside(&self.joined)));
-        for (account, public) in new {
+        for (account, exposure) in new {
             let heads = match self.hides_heads && account == self.own {
                 true => Heads::new(),
                 false => self.parts.home.store().read()?.heads(account)?,
             };
-            match public {
-                true => {
-                    self.parts
-                        .push
-                        .join(account, heads, account == self.own)
-                        .await
-                }
-                false => self.parts.push.subscribe(account, heads).await,
+            let push = &self.parts.push;
+            match exposure {
+                Exposure::Listed => push.join(account, heads, account == self.own).await,
+                Exposure::Open => push.subscribe(account, heads, false).await,
+                Exposure::Guarded => push.subscribe(account, heads, true).await,
             }
-            self.joined.insert(account, public);
+            self.joined.insert(account, exposure);
             self.work.push(account, self.now());
         }
         Ok(())

@@ -226,6 +226,7 @@ fn follow(arguments: &Arguments, context: &Context) -> Outcome {
         for address in arguments.peers.iter().cloned() {
             daemon.one(&Request::Dial { address })?;
         }
+        node.hosts().introduce(arguments.peers.clone());
     }
     context.notify_daemon()?;
     let web = url.is_some();

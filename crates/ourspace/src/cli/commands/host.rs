@@ -108,6 +108,12 @@ enum Action {
         #[arg(value_parser = ["on", "off"])]
         switch: String,
     },
+    /// Choose whether strangers reach this computer directly, and so learn its IP address
+    Direct {
+        /// Whether they do
+        #[arg(value_parser = ["on", "off"])]
+        switch: String,
+    },
     /// Stop using a mirror or, as an operator, remove a user
     Remove {
         /// The mirror's ID, or the user's address or @handle
@@ -165,6 +171,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         Action::Wait => return show(&wait(&node, context)?, context),
         Action::Contacts { id, switch } => node.hosts().set_contacts(id, switch == "on")?,
+        Action::Direct { switch } => node.hosts().set_direct(switch == "on")?,
         Action::Listed { switch, mirror } => block_on(
             node.directory()
                 .set_listed(mirror.as_deref(), switch == "on"),
@@ -248,6 +255,9 @@ fn show(view: &HostingView, context: &Context) -> Outcome {
         None if view.hosts.is_empty() => vec![NO_MIRROR.to_owned()],
         None => view.hosts.iter().flat_map(describe_host).collect(),
     };
+    if view.hidden {
+        lines.push("Strangers find only your mirror, not this computer.".to_owned());
+    }
     if !view.hosts.is_empty() && launch::link(&context.home).is_none() {
         lines.push("Your node is not running, so nothing is being sent.".to_owned());
     }

@@ -115,7 +115,7 @@ impl NoticeService {
     ) -> Result<Option<Millis>, HomeError> {
         let target = owed.target;
         let name = (target, Short::of(&sha256(&owed.record)));
-        let mut members = self.mailer.members(target).await;
+        let mut members = self.mailer.recipients(target).await;
         let is_backlog = owed.tries > 0 && !self.deliveries.sent.contains_key(&name);
         let sent = self.deliveries.sent.entry(name).or_default();
         if sent.marks.is_empty() && !members.is_empty() {
@@ -144,12 +144,7 @@ impl NoticeService {
             self.mailer.send(member.peer, notice.clone()).await;
         }
         // A followed account's mirrors are searched for anyway, and get the notice when they connect.
-        let least = match self
-            .home
-            .store()
-            .read()?
-            .is_open(self.home.account()?, target)?
-        {
+        let least = match self.kept.contains(&target) {
             true => shared_pause(self.deliveries.sent.len() as u64),
             false => 0,
         };

@@ -1,0 +1,115 @@
+//! Derives from the store what the node's peers may learn (spec 8.14).
+
+use std::collections::BTreeSet;
+
+use ourspace_protocol::{account::Account, host::pass, message::proof::Token, seams::Privacy};
+use ourspace_store::{Private, Reader, StoreError};
+
+use super::client::{self, Host};
+use crate::{
+    home::{Home, HomeError, mirrors},
+    identity::{Identity, device_trust::OwnDevices},
+    messages::{ChatState, groups::Group, hints},
+    people::friends::{FriendState, roster::Roster},
+};
+
+/// The current rules for the node with this peer ID.
+pub fn privacy(home: &Home, peer: &str) -> Result<Privacy, HomeError> {
+    if home.is_mirror_only()? {
+        return Ok(Privacy {
+            is_mirror: true,
+            ..Privacy::default()
+        });
+    }
+    let own = home.account()?;
+    let is_hidden = mirrors::is_hidden(home)?;
+    // A device without a grant has nothing to prove.
+    let pass = Identity::load(home).map(|Identity { device, grant, .. }| {
+        pass::sign(grant.get(), peer, |digest| device.sign_digest(digest))
+    });
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let mut hosts = client::hosts(&reader)?;
+    hosts.retain(|host| !host.leaving);
+
+    let states = Roster::load(private, own)?.accounts().into_iter();
+    let friends = BTreeSet::from_iter(
+        states
+            .filter(|(_, state)| *state == FriendState::Friends)
+            .map(|(account, _)| account),
+    );
+    let mut tokens = Vec::new();
+    for account in [own].into_iter().chain(friends.iter().copied()) {
+        tokens.extend(
+            private
+                .feed_token(account)?
+                .map(|token| (account, Token(token.key.0))),
+        );
+    }
+    let devices = OwnDevices::load(private, own)?;
+    let peers = private.device_peers()?.into_iter();
+    let approved = peers
+        .filter(|(device, _)| devices.reads_messages(*device))
+        .map(|(_, peer)| peer);
+    let with_contacts = hosts
+        .iter()
+        .filter(|host| host.contacts)
+        .map(|host| host.peer.clone());
+    Ok(Privacy {
+        trusted: approved.chain(with_contacts).collect(),
+        pass: pass.unwrap_or_default(),
+        friends,
+        tokens,
+        groups: groups(private, own)?,
+        is_hidden,
+        unmirrored: match is_hidden {
+            true => unmirrored(&reader, own, &hosts)?,
+            false => BTreeSet::new(),
+        },
+        mirrors: hosts.into_iter().map(|host| host.peer).collect(),
+        is_mirror: false,
+    })
+}
+
+/// The token and the other members of each group that the user is in.
+fn groups(
+    private: Private<'_>,
+    own: Account,
+) -> Result<Vec<(Token, BTreeSet<Account>)>, StoreError> {
+    let mut all = Vec::new();
+    for group in Group::all(private)? {
+        if group.state(own) == ChatState::Joined
+            && let Some(key) = hints::group_key(private, group.id)?
+        {
+            let others = group.roster.members.keys().filter(|one| **one != own);
+            // The members' mirrors know the key itself.
+            all.push((
+                Token(key.derive(&[b"ourspace/group-token/1"])),
+                others.copied().collect(),
+            ));
+        }
+    }
+    Ok(all)
+}
+
+/// The accounts that the user follows or has a notice for, and that no mirror is asked to keep.
+fn unmirrored(
+    reader: &Reader<'_>,
+    own: Account,
+    hosts: &[Host],
+) -> Result<BTreeSet<Account>, StoreError> {
+    let follows = reader.follow_modes()?;
+    let mut all = &follows.public | &follows.quiet;
+    all.extend(
+        reader
+            .notice_recipients()?
+            .into_iter()
+            .map(|(account, _)| account),
+    );
+    for host in hosts.iter().filter(|host| host.is_active()) {
+        for account in host.accounts(reader, own)?.0 {
+            all.remove(&account);
+        }
+    }
+    Ok(all)
+}
