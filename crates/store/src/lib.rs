@@ -35,6 +35,7 @@ pub use db::{
     writer::Writer,
 };
 pub use error::StoreError;
+pub use feeds::late_versions::LateVersion;
 pub use feeds::lost_versions::{LostVersion, MissingEntry};
 pub use feeds::{
     media::Media,

@@ -153,7 +153,7 @@ fn with_details(
             roster::unconfirmed(private, own)?
         )],
         AccountProblem::UnconfirmedFriends => vec![format!(
-            "a revoked device added {} of your friends or group members, who cannot read your \
+            "a revoked device added or removed {} of your friends or group members, who cannot read your \
              new friends-only posts until you confirm them; review `ourspace friend list`, then run \
              `ourspace friend confirm`",
             roster::unconfirmed(private, own)?

@@ -42,7 +42,7 @@ impl Hosts<'_> {
     /// Has the mirror dial these multiaddrs, if it fetches feeds for this node. A failure is only logged.
     pub fn introduce(self, peers: Vec<String>) {
         if !peers.is_empty()
-            && let Ok(host) = self.gateway()
+            && let Ok(host) = self.gateway(mirrors::is_hidden(self.0.home()).unwrap_or(false))
             && let Some(Err(error)) = try_block_on(self.ask(&host, Action::Dial(peers)))
         {
             tracing::debug!(%error, "could not pass peers to the mirror");
@@ -341,15 +341,14 @@ impl Hosts<'_> {
         Ok(is_free.then(|| MirrorOffer::of(code)))
     }
 
-    /// The mirror that the node hides behind, or that is its only link to the internet, if it may learn whom the
-    /// user knows.
-    fn gateway(self) -> Result<Host> {
+    /// A connected mirror that may learn whom the user knows, if it `is_needed` or is the node's only link to the internet.
+    fn gateway(self, is_needed: bool) -> Result<Host> {
         let mut all = self.all()?;
         let is_tor_only = self.0.home().is_tor_only()?;
         all.retain(|host| !is_tor_only && host.contacts && host.is_usable());
         all.first().ok_or(Refusal::NotPaired)?;
         let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
-        let is_needed = node.websocket_only || mirrors::is_hidden(self.0.home())?;
+        let is_needed = is_needed || node.websocket_only;
         all.into_iter()
             .find(|host| is_needed && node.connected.contains(&host.peer))
             .ok_or(HostError::Unreachable)
@@ -358,7 +357,7 @@ impl Hosts<'_> {
     /// Has that mirror fetch a feed. Returns the unverified record once it can serve the tree.
     pub async fn resolve(self, account: Account) -> Result<Option<Candidate>> {
         offload!(self.0, [], |node| node.hosts().resolve(account));
-        let host = self.gateway()?;
+        let host = self.gateway(false)?;
         Ok(self
             .ask(&host, Action::Resolve(account))
             .await?

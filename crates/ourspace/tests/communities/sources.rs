@@ -12,20 +12,12 @@ use crate::{
     chain::{list, text},
     invitations::links::{choir, create, links, member_of, open, person},
     messages::{chats::refuses, direct::second_device, files},
-    mirrors::hosting::{self, close_laptop},
+    mirrors::hosting::{self, close_laptop, stable_mirror},
     nodes::{Node, until},
     owner::{device, set_clock},
     schema,
     served::Guest,
 };
-
-/// A mirror that has the same address after a restart.
-fn mirror() -> Node {
-    let mut mirror = hosting::mirror();
-    let port = mirror.listen.split('/').nth(4).unwrap();
-    mirror.shell.run_options.push(format!("--node-port={port}"));
-    mirror
-}
 
 /// Runs a command that has to wait, and returns what it says about that.
 pub(crate) fn waits(node: &Node, arguments: &[&str]) -> Value {
@@ -45,7 +37,7 @@ pub(crate) fn held(node: &Node) -> Vec<String> {
 
 #[test]
 fn a_banned_member_reads_neither_a_scheduled_post_nor_one_typed_before_the_start() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let [ada, mut bob, eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));
     let id = &found(&ada);
     let url = &link(&ada, id);
@@ -69,7 +61,7 @@ fn a_banned_member_reads_neither_a_scheduled_post_nor_one_typed_before_the_start
 
 #[test]
 fn without_a_source_posts_and_bans_wait_and_then_go_by_themselves() {
-    let mut mirror = mirror();
+    let mut mirror = stable_mirror();
     let [mut ada, mut bob, mut eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));
     let id = &found(&ada);
     let url = &link(&ada, id);
@@ -124,7 +116,7 @@ fn without_a_source_posts_and_bans_wait_and_then_go_by_themselves() {
 
 #[test]
 fn a_ban_by_a_moderator_who_was_off_keeps_the_newcomers() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let [mut ada, eve] = ["Ada", "Eve"].map(|name| member_of(&mirror, name));
     let id = &found(&ada);
     let url = &link(&ada, id);
@@ -150,7 +142,7 @@ fn a_ban_by_a_moderator_who_was_off_keeps_the_newcomers() {
 
 #[test]
 fn revoking_a_lost_device_keeps_what_it_did() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let [mut ada, bob, eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));
     let id = &public::found(&ada);
     let url = &link(&ada, id);
@@ -182,7 +174,7 @@ fn revoking_a_lost_device_keeps_what_it_did() {
 
 #[test]
 fn a_waiting_ban_erases_on_this_device_until_it_is_discarded() {
-    let mut mirror = mirror();
+    let mut mirror = stable_mirror();
     let [ada, mut eve] = ["Ada", "Eve"].map(|name| member_of(&mirror, name));
     let id = &public::found(&ada);
     join(&eve, &link(&ada, id));
@@ -198,7 +190,7 @@ fn a_waiting_ban_erases_on_this_device_until_it_is_discarded() {
 
 #[test]
 fn an_unban_brings_back_no_erased_post() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let [ada, mut bob, mut eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));
     let id = &public::found(&ada);
     let url = &link(&ada, id);
@@ -218,7 +210,7 @@ fn an_unban_brings_back_no_erased_post() {
 
 #[test]
 fn a_post_from_the_future_holds_up_no_revocation_and_is_not_called_safe() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let mut ada = member_of(&mirror, "Ada");
     let id = &found(&ada);
     let url = &link(&ada, id);
@@ -238,7 +230,7 @@ fn a_post_from_the_future_holds_up_no_revocation_and_is_not_called_safe() {
 
 #[test]
 fn a_start_with_a_wrong_clock_ends_no_link() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let mut ada = member_of(&mirror, "Ada");
     let id = &found(&ada);
     let to_community = link(&ada, id);
@@ -271,7 +263,7 @@ fn a_huge_picture_is_refused_without_being_read() {
 
 #[test]
 fn members_are_told_that_their_mirror_has_dropped_the_community() {
-    let mirror = mirror();
+    let mirror = stable_mirror();
     let ada = member_of(&mirror, "Ada");
     let id = &public::found(&ada);
     reaches(&ada, id, "unsent", &json!(0));

@@ -26,6 +26,14 @@ pub(crate) fn mirror() -> Node {
     mirror_with(Shell::empty())
 }
 
+/// A mirror that has the same address after a restart.
+pub(crate) fn stable_mirror() -> Node {
+    let mut mirror = mirror();
+    let port = mirror.listen.split('/').nth(4).unwrap();
+    mirror.shell.run_options.push(format!("--node-port={port}"));
+    mirror
+}
+
 pub(crate) fn code(mirror: &Shell) -> String {
     let pairing = mirror.json(&["host", "pair"]);
     schema::holds("host-pair", &pairing);

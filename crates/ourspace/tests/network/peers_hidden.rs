@@ -51,28 +51,24 @@ fn an_account_leads_strangers_to_its_mirror_and_outlasts_it() {
     assert_eq!(ada.shell.json(&["host", "wait"])["hidden"], true);
     ada.stop();
     ada.restart(&IPFS);
-    let (ada_id, mirror_id) = (peer_id(&ada), peer_id(&mirror));
-    for shown in [
-        ada.invite(),
-        ada.shell.json(&[
-            "invite",
-            "show",
-            text(&ada.shell.json(&["invite", "create"])["link"]),
-        ]),
-    ] {
-        let shown = shown.to_string();
-        assert!(
-            !shown.contains(&ada_id) && !shown.contains(&format!("/{}/", ada.host.address())),
-            "{shown}"
-        );
-    }
+    let ada_id = peer_id(&ada);
+    let mirror_id = text(&ada.shell.json(&["host"])["hosts"][0]["id"]).to_owned();
+    let invite = ada.invite().to_string();
+    assert!(
+        invite.contains(&mirror_id) && !invite.contains(&ada_id),
+        "{invite}"
+    );
 
     let stranger = Home::start(net.host(Nat::PortRestricted).unwrap(), &IPFS);
     stranger.follow(&ada);
     stranger.receives(&ada, "first");
     ada.post_photo("second");
     stranger.receives(&ada, "second");
-    let post = format!("{}/{}", ada.account, text(&stranger.posts(&ada)[0]["id"]));
+    let post = format!(
+        "ourspace:{}/{}",
+        ada.account,
+        text(&stranger.posts(&ada)[0]["id"])
+    );
     stranger
         .shell
         .run(&["reply", &post, "from a stranger"])

@@ -120,7 +120,10 @@ impl Returned {
     fn may_post(&self) -> [bool; 2] {
         ["public", "friends"].map(|audience| {
             let words = ["post", "--audience", audience, audience];
-            let done = self.node.shell.run(&[&words[..], &["--json"]].concat());
+            let done = self
+                .node
+                .shell
+                .run(&[&words[..], &["--json", "--anyway"]].concat());
             let is_waiting = done.code == 0 && done.json()["waiting"].is_string();
             if is_waiting {
                 self.node
@@ -197,10 +200,6 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
     alone.shows(pause);
     assert_eq!(alone.signs_group_message(), pause.is_none());
     assert_eq!(alone.may_post(), may_post);
-    if !may_post[1] {
-        let words = ["device", "revoke", "--yes", &device(&alone.node.shell)];
-        assert_ne!(alone.node.shell.run(&words).code, 0);
-    }
     alone.app.send("/held", &[("action", "resume")]);
     alone.shows(None);
     assert_eq!(alone.may_post(), [true; 2]);
@@ -367,7 +366,7 @@ mod slow {
         copy.shell.run(&["held", "resume"]).ok();
         for friend in [&mut bea, &mut eve] {
             friend.start();
-            friend.dial(&copy);
+            friend.dial(&mirror);
         }
         assert!(!owner::reaches_reader(&copy, &eve, "Later"));
         assert!(!reads(&eve, &copy.account, "Held"));

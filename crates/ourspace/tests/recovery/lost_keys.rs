@@ -9,7 +9,7 @@ use crate::{
     messages::direct::{catches_up, second_device, without_tox},
     mirrors::{
         backups::{join, restore},
-        hosting::{close_laptop, code, mirror, user_of},
+        hosting::{close_laptop, code, mirror, stable_mirror, user_of},
     },
     nodes::{Node, until},
     observed::befriend,
@@ -30,7 +30,7 @@ fn listed(node: &Node, other: &Shell) -> Value {
 
 #[test]
 fn a_revocation_waits_for_a_source_and_then_keeps_what_the_lost_device_did() {
-    let mut mirror = mirror();
+    let mut mirror = stable_mirror();
     let mut laptop = user_of(&mirror);
     let ada = &laptop.account.clone();
     let [bea, eve] = [(); 2].map(|()| user_of(&mirror));
@@ -80,6 +80,78 @@ fn a_revocation_waits_for_a_source_and_then_keeps_what_the_lost_device_did() {
         assert!(reads(node, ada, "From the phone") && !reads(node, ada, "Regret"));
     }
     assert!(!reaches_reader(&laptop, &eve, "Later") && !reads(&eve, ada, "Waited"));
+}
+
+/// The lost device posts and removes Eve while its mirror is off, and only Bea gets that. `returns` is who brings it back.
+fn late_work_is_offered_for_review(returns: fn(&mut Node, &mut Node)) {
+    let mut mirror = stable_mirror();
+    let mut laptop = user_of(&mirror);
+    let ada = &laptop.account.clone();
+    let [mut bea, mut eve] = [(); 2].map(|()| user_of(&mirror));
+    befriend(&laptop, &bea);
+    befriend(&laptop, &eve);
+    let mut lost = second_device(&laptop);
+    lost.shell.run(&["host", "add", &code(&mirror.shell)]).ok();
+    until("the friends", || {
+        list(&lost.shell.json(&["friend", "list"])).len() == 2
+    });
+    knows_other_device(&lost);
+    for node in [&mut laptop, &mut eve] {
+        close_laptop(node);
+    }
+    mirror.stop();
+    lost.dial(&bea);
+    lost.shell.run(&["friend", "remove", &eve.account]).ok();
+    catches_up(&bea, &lost, "Late");
+    bea.wait_for_feed(&lost);
+    lost.kill();
+    bea.kill();
+
+    mirror.start();
+    laptop.start();
+    eve.start();
+    laptop
+        .shell
+        .run(&["device", "revoke", &device(&lost.shell)])
+        .ok();
+    until("the revocation", || held(&laptop).is_empty());
+    close_laptop(&mut laptop);
+    returns(&mut bea, &mut lost);
+    until("the mirror's copy", || {
+        let home = ourspace_node::Home::open_reader(&mirror.shell.home()).unwrap();
+        let late = home
+            .store()
+            .read()
+            .unwrap()
+            .late_version(ada.parse().unwrap())
+            .unwrap();
+        late.is_some_and(|one| !one.blocks.is_empty())
+    });
+    bea.kill();
+    lost.kill();
+    laptop.start();
+    until("the review", || has_banner(&laptop, "import them again"));
+    until("the removal", || has_banner(&laptop, "added or removed"));
+    assert!(!reads(&laptop, ada, "Late"));
+    assert!(!reaches_reader(&laptop, &eve, "Secret"));
+    let folder = ourspace_node::identity::orphaned_posts::left_out(
+        &ourspace_node::Home::open_reader(&laptop.shell.home()).unwrap(),
+    );
+    laptop
+        .shell
+        .run(&["import", folder[0].to_str().unwrap()])
+        .ok();
+    assert!(reads(&laptop, ada, "Late"));
+}
+
+#[test]
+fn a_friend_brings_back_the_late_work_of_a_revoked_device() {
+    late_work_is_offered_for_review(|friend, _| friend.start());
+}
+
+#[test]
+fn a_revoked_device_brings_back_its_late_work() {
+    late_work_is_offered_for_review(|_, lost| lost.start());
 }
 
 #[test]

@@ -200,7 +200,7 @@ mod tests {
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
         former_name friend_group friend_status front_page guest_code hosted_change hosted_feed hosted_handle hosted_limit \
         hosted_link hosted_link_record hosted_size internal_follow item_count join_request \
-        known_attachment last_restore last_whole lost_version media_post membership \
+        known_attachment last_restore last_whole late_block late_version lost_version media_post membership \
         message_ack mirror name_change node node_quiet nostr_version notice numeric_id open_feed outbox own_record page page_report pair_key \
         pending_repair post prekey private_file private_id private_item private_notice queued_alert reaction record sending_key served \
         served_file shared_feed stranger tombstone tox_device unindexed unnumbered version volume web_answer";

@@ -61,6 +61,7 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0039_repairs.sql"),
     include_str!("../../migrations/0040_waiting.sql"),
     include_str!("../../migrations/0041_open_feeds.sql"),
+    include_str!("../../migrations/0042_late_versions.sql"),
 ];
 
 const WRITERS_ONLY: &str = "-- Writers only";

@@ -2,6 +2,7 @@
 
 pub(crate) mod authored;
 mod guarded;
+pub(crate) mod late_versions;
 pub(crate) mod lost_versions;
 pub(crate) mod media;
 pub(crate) mod mirror;

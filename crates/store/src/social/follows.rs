@@ -325,6 +325,7 @@ impl Writer<'_> {
             let sql = format!("DELETE FROM {table} WHERE account = ?");
             self.conn.prepare_cached(&sql)?.execute([number])?;
         }
+        self.remove_late_version(account)?;
         self.private().forget_foreign_person(account)?;
         let waiting = "DELETE FROM notice WHERE target = ? AND standing <> 0";
         self.conn.execute(waiting, [account.0])?;

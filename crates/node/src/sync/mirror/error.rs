@@ -9,6 +9,7 @@ use ourspace_store::StoreError;
 
 use crate::{
     home::HomeError,
+    identity::orphaned_posts::AsideError,
     publishing::publish::PublishError,
     reading::sources::{Fault, SourceError},
 };
@@ -124,4 +125,13 @@ pub(super) fn halt(path: &str, fault: Fault<DagError>) -> Halt {
 
 fn refused(path: &str, error: &SourceError) -> MirrorError {
     MirrorError::refused(path, error)
+}
+
+impl From<AsideError> for MirrorError {
+    fn from(error: AsideError) -> Self {
+        match error {
+            AsideError::Store(error) => Self::Store(error),
+            AsideError::Tree(error) => Self::Feed(error),
+        }
+    }
 }

@@ -36,6 +36,10 @@ impl Directories {
         {
             return Ok(Some(bytes));
         }
+        let late = reader.late_block(cid).map_err(SourceError::new)?;
+        if let Some((_, bytes)) = late.filter(|(account, _)| feeds.contains(account)) {
+            return Ok(Some(bytes));
+        }
         let mut users = reader
             .feeds_with_file_block(cid)
             .map_err(SourceError::new)?

@@ -32,6 +32,7 @@ mod fetch;
 mod guarded;
 mod index;
 mod large;
+pub(super) mod late;
 mod lost;
 mod media;
 mod media_state;

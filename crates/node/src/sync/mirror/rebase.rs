@@ -28,10 +28,7 @@ use super::{
 };
 use crate::{
     home::Home,
-    identity::{
-        Identity,
-        orphaned_posts::{AsideError, put_aside},
-    },
+    identity::{Identity, orphaned_posts::put_aside},
     publishing::publish::{Published, When, publish_as},
 };
 
@@ -71,10 +68,7 @@ pub(super) fn start_over(
             left.extend(versions);
         }
     }
-    put_aside(home, own, head.record().epoch, left).map_err(|error| match error {
-        AsideError::Store(error) => MirrorError::Store(error),
-        AsideError::Tree(error) => MirrorError::Feed(error),
-    })?;
+    put_aside(home, own, head.record().epoch, left)?;
     writer.feed_is_renewed(own)?;
     Ok(published)
 }

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 use ourspace_store::ChangeScope;
 use ourspace_store::{Reader, StoreError, Tree, TreeState, Writer};
 
-use super::error::MirrorError;
+use super::{error::MirrorError, late};
 use crate::{
     home::Home,
     identity::{device_key_of, forks, successors},
@@ -69,8 +69,8 @@ pub(super) fn take_one(
     }
     // Reading heads verifies them, so skip that in the common case of the first epoch.
     let before = match record.record().epoch {
-        0 => 0,
-        _ => writer.heads(account)?.epoch(),
+        0 => Heads::new(),
+        _ => writer.heads(account)?,
     };
     let insert = writer.put_record(record)?;
     if account == own
@@ -83,11 +83,15 @@ pub(super) fn take_one(
             forks::check_other_device(writer, record, device)?;
         }
     }
+    if insert == Insert::Older {
+        late::want(writer, own, record)?;
+    }
     if insert == Insert::New {
         // An unfinished download of the previous tree takes space too.
         writer.private().note_hosted_change(account)?;
         let heads = writer.heads(account)?;
-        if record.record().epoch > before {
+        if record.record().epoch > before.epoch() {
+            late::keep(home, writer, account, &before, &heads)?;
             revoked(writer, account, &heads)?;
         }
         if account == own {

@@ -267,6 +267,11 @@ impl Served {
         if cid.codec() == Codec::DagPb && reader.is_open_file(self.own, cid)? {
             return Ok(reader.get(cid)?);
         }
+        if let Some((account, bytes)) = reader.late_block(cid)?
+            && reader.is_open(self.own, account)?
+        {
+            return Ok(Some(bytes));
+        }
         Ok(reader.foreign_block(self.own, cid)?)
     }
 

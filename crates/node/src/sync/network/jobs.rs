@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{
     home::Home,
-    sync::mirror::{self, Fetched, MediaDone, Merged, MirrorError, Quotas},
+    sync::mirror::{self, Fetched, MediaDone, Merged, MirrorError, Quotas, late},
 };
 
 /// The part of a feed that a job fetches.
@@ -170,6 +170,10 @@ impl Tools {
         let result = match part {
             Part::Trees => {
                 let trees = self.trees(account, &mut done.new).await;
+                let late = late::fetch(&self.home, account, || {
+                    self.session(account, Part::Trees, &[])
+                });
+                let trees = trees.and(Box::pin(late).await);
                 // One device's version may be stored; its media need not wait for the other's.
                 let none = mirror::names_no_media(&self.home, account);
                 done.lacks_media = none.is_ok_and(|none| !none);

@@ -23,7 +23,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARD: usize = 64;
 
 /// Returns the stored tree's record, if a newer record supersedes it without revoking it. Or else that of
-/// a version that the author has lost.
+/// a version that the author has lost, or that a revocation has dropped.
 pub(super) fn here(
     home: &Home,
     account: Account,
@@ -32,7 +32,12 @@ pub(super) fn here(
     let heads = reader.heads(account)?;
     let lost = reader.lost_version(account)?.map(|one| one.record);
     let mut all = reader.last_whole(account)?.into_iter().chain(lost);
-    Ok(all.find(|one| is_older(one, &heads)))
+    let late = reader
+        .late_version(account)?
+        .filter(|one| !one.blocks.is_empty());
+    Ok(all
+        .find(|one| is_older(one, &heads))
+        .or(late.map(|one| one.record)))
 }
 
 /// Returns the older records that mirrors offer in place of these heads, newest first.

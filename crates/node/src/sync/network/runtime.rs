@@ -271,8 +271,8 @@ impl Runtime {
                 }
                 !early.is_empty()
             }
-            // A superseded record of the user's may be a fork.
-            Ok(Applied::Nothing(Taken::Among(Insert::Older))) if account == self.own => {
+            // A superseded record may be a fork of the user's, or a revoked device's late work.
+            Ok(Applied::Nothing(Taken::Among(Insert::Older))) => {
                 return self.work.push(account, self.now());
             }
             Ok(Applied::Nothing(_)) => return,

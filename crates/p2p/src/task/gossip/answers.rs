@@ -8,7 +8,7 @@ use ourspace_protocol::{
     announcement::Announcement,
     limits,
     machine::rows,
-    message::{Message, Short},
+    message::{Message, Short, Topic},
     record::SignedRecord,
     seams::Candidate,
     time::Millis,
@@ -20,6 +20,17 @@ use crate::{dht::RowStore, handle::Event};
 
 /// Maximum record bytes per response frame.
 const RESPONSE_BYTES: usize = limits::FRAME_BYTES - 1024;
+
+fn offer(peer: PeerId, record: &Verified<SignedRecord>) -> Action {
+    let record = record.get().to_bytes();
+    send(
+        peer,
+        &Message::News {
+            record,
+            delta: None,
+        },
+    )
+}
 
 impl Gossip {
     /// Sends a head that a peer requested by hash. Its delta is no longer available.
@@ -45,23 +56,42 @@ impl Gossip {
         if self.older.insert(account, record.clone()).as_ref() == Some(&record) {
             return Vec::new();
         }
-        let message = Message::News {
-            record: record.get().to_bytes(),
-            delta: None,
+        let peers = match self.is_revoked(&record) {
+            true => self.members(account),
+            false => self.authors(account),
         };
-        let authors = self.authors(account).into_iter();
-        authors.map(|peer| send(peer, &message)).collect()
+        peers.into_iter().map(|peer| offer(peer, &record)).collect()
     }
 
-    /// Passes on a record of the user's that a newer head supersedes. It may be a fork (spec 2.8).
+    fn is_revoked(&self, record: &Verified<SignedRecord>) -> bool {
+        let heads = self.heads.get(&record.record().account);
+        heads.is_some_and(|heads| record.record().epoch < heads.epoch())
+    }
+
+    /// Offers a new subscriber the versions that revocations have dropped. It may be the author's mirror.
+    pub(super) fn offer_revoked(&self, peer: PeerId, topics: &[Topic]) -> Vec<Action> {
+        let older = topics
+            .iter()
+            .filter_map(|topic| self.older.get(self.watched.get(topic)?));
+        older
+            .filter(|one| self.is_revoked(one))
+            .map(|one| offer(peer, one))
+            .collect()
+    }
+
+    /// Passes on a superseded record that may be a fork of the user's (spec 2.8), or a revoked device's late work (2.9).
     pub(super) fn report_superseded(
         &self,
         record: &Verified<SignedRecord>,
         from: PeerId,
     ) -> Option<Action> {
-        let account = self.own().filter(|own| *own == record.record().account)?;
+        let account = record.record().account;
+        let is_own = self.own() == Some(account);
+        let is_hosted = self.access.privacy.is_mirror && !self.unlisted.contains(&account);
         let mut heads = self.heads.get(&account)?.iter();
-        heads.find(|head| head.signer() == record.signer() && head.order() > record.order())?;
+        let is_fork = is_own
+            && heads.any(|head| head.signer() == record.signer() && head.order() > record.order());
+        (is_fork || (is_own || is_hosted) && self.is_revoked(record)).then_some(())?;
         Some(Action::Tell(Event::News {
             news: Arc::new(Announcement::of(record.clone(), None).ok()?),
             from: from.to_string(),

@@ -172,6 +172,7 @@ impl Gossip {
         self.withhold(peer, &mut joined, &left);
         let mut out = self.greet_follower(peer, &joined);
         out.extend(self.reciprocate(peer, &joined));
+        out.extend(self.offer_revoked(peer, &joined));
         out.extend(self.input(Input::Interests { peer, joined, left }, now));
         out.extend(met);
         out
