@@ -51,6 +51,9 @@ fn an_account_leads_strangers_to_its_mirror_and_outlasts_it() {
     assert_eq!(ada.shell.json(&["host", "wait"])["hidden"], true);
     ada.stop();
     ada.restart(&IPFS);
+    until("the DHT", || {
+        ada.doctor("ipfs").1.contains("Your mirror announces")
+    });
     let ada_id = peer_id(&ada);
     let mirror_id = text(&ada.shell.json(&["host"])["hosts"][0]["id"]).to_owned();
     let invite = ada.invite().to_string();
@@ -83,6 +86,8 @@ fn an_account_leads_strangers_to_its_mirror_and_outlasts_it() {
     stranger.post("his own");
     ada.follow(&stranger);
     ada.receives(&stranger, "his own");
+    assert!(net.lab.has_sent(&stranger.host, &mirror.host));
+    assert!(!net.lab.has_sent(&stranger.host, &ada.host));
 
     // A node that she is connected to cannot tell her from any other.
     let neighbor = Home::start(net.host(Nat::Open).unwrap(), &IPFS);
@@ -110,8 +115,6 @@ fn an_account_leads_strangers_to_its_mirror_and_outlasts_it() {
     let providers = || net.kubos[0].providers(&key.to_string()).unwrap();
     until("the mirror in the DHT", || providers().contains(&mirror_id));
     assert!(!providers().contains(&ada_id));
-    assert!(net.lab.has_sent(&stranger.host, &mirror.host));
-    assert!(!net.lab.has_sent(&stranger.host, &ada.host));
 
     mirror.kill();
     let reader = Home::start(net.host(Nat::PortRestricted).unwrap(), &IPFS);

@@ -168,6 +168,9 @@ impl IpfsDht {
 impl Task {
     /// Applies an account's newest head: who may learn of its feed, and what is announced.
     pub(super) fn note_newest(&mut self, account: Account, now: Millis) {
+        if self.is_left_to_mirror(account) {
+            self.last_heads.insert(account, now);
+        }
         let out = self.gossip.review_author(account, now);
         self.execute(out);
         if let Some(newest) = self.gossip.heads(account).and_then(|heads| heads.newest())

@@ -85,7 +85,7 @@ impl Task {
                     self.put_row(account, None);
                 }
             }
-            upkeep::Task::Look(account) if self.is_hidden_own(account) => {}
+            upkeep::Task::Look(account) if self.is_left_to_mirror(account) => {}
             upkeep::Task::Look(account) => self.look_up(account, Purpose::Check(account)),
             upkeep::Task::Search(account) => {
                 if self.peers.speaking() == 0 {

@@ -92,6 +92,8 @@ pub struct Task {
     upkeep_paused: bool,
     /// Since when a hidden node has had peers, but no mirror among them.
     mirror_missing_since: Option<Millis>,
+    /// On a hidden node, when each account was joined or got its last head.
+    last_heads: BTreeMap<Account, Millis>,
     /// The accounts that were searched for while no peer was connected.
     searched_offline: BTreeSet<Account>,
     changes: watch::Sender<()>,
@@ -225,6 +227,7 @@ impl Task {
         self.upkeep.leave(account);
         self.swarms.set(account, false);
         self.offer_no_more(account);
+        self.last_heads.remove(&account);
         let out = self.gossip.leave(account, now);
         self.execute(out);
     }
@@ -258,8 +261,8 @@ impl Task {
             Command::Privacy(privacy) => self.set_privacy(*privacy),
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
-            // The nodes near the key of a hidden node's account would see who asks.
-            Command::Resolve(account, LookupSource::Dht, _) if self.is_hidden_own(account) => {}
+            // The nodes near the key would see who asks.
+            Command::Resolve(account, LookupSource::Dht, _) if self.is_left_to_mirror(account) => {}
             Command::Resolve(account, LookupSource::Dht, found) => {
                 self.look_up(account, Purpose::Resolve(found));
             }
@@ -278,6 +281,9 @@ impl Task {
             Command::Status(tell) => drop(tell.send(self.status())),
             Command::Connectivity(tell) => drop(tell.send(self.connectivity())),
             Command::Presence(tell) => drop(tell.send(self.presence())),
+            Command::SearchIpfs(Some(account), tell) if self.gossip.is_concealed(account) => {
+                tell.send(Some(Default::default())).unwrap_or(());
+            }
             Command::SearchIpfs(account, tell) => self.search_ipfs(account, Waiter::Report(tell)),
             Command::LimitedMirrors(account, tell) => {
                 drop(tell.send(self.limited_mirrors(account)))
@@ -297,7 +303,7 @@ impl Task {
     fn ask_mirrors(&mut self, account: Account, found: mpsc::Sender<Candidate>) {
         let mut members = self.sources(account);
         members.truncate(QUERY_FANOUT);
-        if members.is_empty() && !self.is_hidden_own(account) {
+        if members.is_empty() && !self.is_left_to_mirror(account) {
             self.search_mirrors(account, Purpose::Ask(account, found.clone()));
             return self.search_ipfs(Some(account), Waiter::Records(found));
         }

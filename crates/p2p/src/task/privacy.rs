@@ -16,6 +16,8 @@ use crate::handle::nodes;
 /// How long a hidden node has other peers but no mirror before it fetches feeds from those. The mirror of a node
 /// that has just come online connects within this time.
 const STRANDED_AFTER: Millis = 15_000;
+/// How long the mirror has to fetch a new version of a feed, before a hidden node looks for it elsewhere.
+const MIRROR_HEAD_START: Millis = 60_000;
 
 impl Task {
     pub(super) fn is_hidden(&self) -> bool {
@@ -24,6 +26,20 @@ impl Task {
 
     pub(super) fn is_hidden_own(&self, account: Account) -> bool {
         self.is_hidden() && self.gossip.own() == Some(account)
+    }
+
+    /// Whether the records of a joined account come only from the mirror and from friends.
+    pub(super) fn is_left_to_mirror(&self, account: Account) -> bool {
+        self.is_hidden_own(account)
+            || self.gossip.heads(account).is_some() && self.gossip.is_concealed(account)
+    }
+
+    /// Whether to ask strangers for blocks that no connected peer has, such as a video beyond the mirror's cache.
+    pub(super) fn may_seek_blocks(&self, account: Account) -> bool {
+        let is_recent = |at: &Millis| at.abs_diff(self.now()) < MIRROR_HEAD_START;
+        let is_awaited =
+            self.is_left_to_mirror(account) && self.last_heads.get(&account).is_some_and(is_recent);
+        !is_awaited && !self.is_hidden_own(account)
     }
 
     /// Sets what peers may learn. A node that has an account calls this before it runs.

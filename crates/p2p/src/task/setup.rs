@@ -98,6 +98,7 @@ impl Task {
             peers: Peers::default(),
             upkeep_paused: false,
             mirror_missing_since: None,
+            last_heads: BTreeMap::new(),
             narrow_sessions: BTreeMap::new(),
             searched_offline: BTreeSet::new(),
             changes: watch::Sender::default(),

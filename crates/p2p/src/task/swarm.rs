@@ -247,7 +247,7 @@ impl Task {
     /// Looks up more providers for a session's feed.
     pub(super) fn providers_wanted(&mut self, session: u64) {
         match self.sessions.get(&session).copied() {
-            Some(Some(account)) if !self.is_hidden_own(account) => {
+            Some(Some(account)) if self.may_seek_blocks(account) => {
                 self.count("searches_for_blocks", 1);
                 self.give_named(session);
                 self.search_mirrors(account, Purpose::Session(session));
