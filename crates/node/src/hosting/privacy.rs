@@ -8,10 +8,13 @@ use ourspace_store::{Private, Reader, StoreError};
 use super::client::{self, Host};
 use crate::{
     home::{Home, HomeError, mirrors},
-    identity::{Identity, device_trust::OwnDevices},
+    identity::{Identity, device_trust::OwnDevices, successors},
     messages::{ChatState, groups::Group, hints},
     people::friends::{FriendState, roster::Roster},
 };
+
+/// How many of the newest pair keys from a friend stand in for their token.
+const RECEIVED_PAIRS: usize = 4;
 
 /// The current rules for the node with this peer ID.
 pub fn privacy(home: &Home, peer: &str) -> Result<Privacy, HomeError> {
@@ -46,6 +49,22 @@ pub fn privacy(home: &Home, peer: &str) -> Result<Privacy, HomeError> {
                 .map(|token| (account, Token(token.key.0))),
         );
     }
+    let mut pairs = Vec::new();
+    for &friend in friends
+        .iter()
+        .filter(|one| tokens.iter().all(|(owner, _)| owner != *one))
+    {
+        let sent = private
+            .recipients_of(friend)?
+            .into_iter()
+            .filter_map(|one| one.pair);
+        let received = private.pair_keys(friend)?.into_iter().take(RECEIVED_PAIRS);
+        pairs.extend(
+            sent.chain(received)
+                .map(|key| Token(key.derive(&[b"ourspace/pair-token/1"]))),
+        );
+    }
+    let moves = successors::all(private)?.into_iter();
     let devices = OwnDevices::load(private, own)?;
     let peers = private.device_peers()?.into_iter();
     let approved = peers
@@ -60,6 +79,10 @@ pub fn privacy(home: &Home, peer: &str) -> Result<Privacy, HomeError> {
         pass: pass.unwrap_or_default(),
         friends,
         tokens,
+        pairs,
+        successors: moves
+            .filter_map(|one| Some((one.successor?, one.account)))
+            .collect(),
         groups: groups(private, own)?,
         is_hidden,
         unmirrored: match is_hidden {

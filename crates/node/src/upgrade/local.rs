@@ -87,6 +87,8 @@ fn index_hosted_feeds(writer: &Writer<'_>) -> Result {
 
 /// Up to 0.5.0, every peer was served the feeds of friends. A mirror opens the public ones again when its users ask.
 fn guard_shared_feeds(writer: &Writer<'_>) -> Result {
+    // This makes the node send its friends a feed token.
+    writer.private().recipients_changed()?;
     writer
         .open_feeds()?
         .into_iter()

@@ -192,29 +192,36 @@ mod slow {
             }),
         );
         assert_eq!(report["complaints"], json!([]), "{report:#}");
-        let last = ["In public", "After the removal"];
+        let last = [
+            "In public https://public-page.invalid/ today",
+            "After the removal",
+        ];
         assert_eq!(ada.texts(&ada.account)[..2], last);
         assert!(!bea.texts(&ada.account).contains(&last[1].to_owned()));
     }
 
     #[test]
-    fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow() {
+    fn a_mutual_friend_carries_posts_and_a_restore_without_a_public_follow() {
         let ada = Node::new();
         let mut bea = Node::new();
         let mut cy = Node::new();
         befriend(&ada, &bea);
         befriend(&ada, &cy);
         bea.shell.run(&["backup", "backup"]).ok();
-        observed::befriend_through(&ada, &mut cy, &mut bea);
+        befriend(&cy, &bea);
+        crate::messages::direct::catches_up(&bea, &cy, "Hello");
+        bea.stop();
         cy.post(&["--audience", "friends", "from Cy"]);
         until("the mirror's copy", || {
-            ada.texts(&cy.account) == ["from Cy"]
+            ada.texts(&cy.account) == ["from Cy", "Hello"]
         });
         ada.wait_for_feed(&cy);
         cy.stop();
         bea.start();
         bea.dial(&ada);
-        until("the post", || bea.texts(&cy.account) == ["from Cy"]);
+        until("the post", || {
+            bea.texts(&cy.account) == ["from Cy", "Hello"]
+        });
         bea.post(&["--audience", "friends", "after the backup"]);
         until("the mirror's copy", || !ada.texts(&bea.account).is_empty());
         ada.wait_for_feed(&bea);

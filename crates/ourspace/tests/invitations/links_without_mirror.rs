@@ -81,6 +81,7 @@ mod slow {
         let id = &choir(&ada);
         let new = create(&ada, &["--group", id, "--uses", "2"]);
         mirror.stop();
+        ada.shell.run(&["host", "direct", "on"]).ok();
         let mut bea = person("Bea");
         let short = bea.shell.run(&["invite", "accept", text(&new["url"])]);
         assert!(short.refused(1).contains("could not reach"));

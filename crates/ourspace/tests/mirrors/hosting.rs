@@ -395,6 +395,7 @@ mod slow {
             .ok();
         post_sound(&ann, 1);
         crate::observed::befriend(&ann, &bob);
+        ann.wait_for_feed(&bob);
         bob.kill();
         reaches(&ann, "synced");
         tox::send_file(&ann, &bob.account, "note.bin", &vec![1; 400_000]);

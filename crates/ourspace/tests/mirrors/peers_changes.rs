@@ -197,7 +197,10 @@ mod slow {
         let (phrases, shell) = Phrases::create();
         let mut lost = join(shell, &code(&old.shell));
         close_laptop(&mut lost);
-        let ada = without_tox(restored(&phrases, &old));
+        let shell = Shell::empty();
+        let options = ["--mirror", &code(&old.shell), "--keep-old-device"];
+        restore(&shell, &phrases.recovery, &options).ok();
+        let ada = without_tox(shell);
         ada.shell.run(&["host", "wait"]).ok();
         let device = device(&lost.shell);
         assert_eq!(status(&ada)["hosts"][0]["other_devices"][0], device);

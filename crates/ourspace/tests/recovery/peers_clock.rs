@@ -248,7 +248,12 @@ mod slow {
         ada.stop();
         set_clock(&mut ada.shell, "+30d");
         ada.shell
-            .run(&["device", "revoke", &owner::device(&stolen.shell)])
+            .run(&[
+                "device",
+                "revoke",
+                "--as-here",
+                &owner::device(&stolen.shell),
+            ])
             .ok();
         ada.post(&["--audience", "friends", "Third"]);
         set_clock(&mut ada.shell, "+0");

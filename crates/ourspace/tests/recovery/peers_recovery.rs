@@ -275,6 +275,21 @@ mod slow {
             });
             assert!(follow_of(node, &rival.account).is_null());
         }
+        until("the review", || {
+            has_banner(&heir, "waiting for your review")
+        });
+        let held = heir.shell.json(&["moves", "review"]);
+        let is_forged = |one: &&serde_json::Value| {
+            ["money", "thief"]
+                .iter()
+                .any(|word| one.to_string().contains(word))
+        };
+        let forged = held.as_array().unwrap().iter().filter(is_forged);
+        let except =
+            Vec::from_iter(forged.flat_map(|one| ["--except", one["id"].as_str().unwrap()]));
+        heir.shell
+            .run(&[&["moves", "import", "--reviewed"], &except[..]].concat())
+            .ok();
         until("the old posts", || {
             heir.texts(&new.account) == ["Second", "First"]
         });

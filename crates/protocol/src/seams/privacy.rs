@@ -16,6 +16,10 @@ pub struct Privacy {
     pub friends: BTreeSet<Account>,
     /// The feed tokens of the user's account and of friends.
     pub tokens: Vec<(Account, Token)>,
+    /// The pair keys of the friends whose tokens have yet to arrive. Each shows that a peer is a friend.
+    pub pairs: Vec<Token>,
+    /// Each account that has moved, after its successor.
+    pub successors: Vec<(Account, Account)>,
     /// The token and the members of each group.
     pub groups: Vec<(Token, BTreeSet<Account>)>,
     /// Whether the node hides behind its mirrors.

@@ -106,6 +106,10 @@ fn the_owner_admits_a_newcomer_by_an_open_group_link() {
     let archive = Archive::open(ARCHIVE);
     let ada = without_tox(archive.resume("home"));
     let bob = beside(archive.resume("friend"), &ada);
+    // Their mirror is off.
+    for member in [&ada, &bob] {
+        member.shell.run(&["host", "direct", "on"]).ok();
+    }
     let cy = newcomer(&archive, &ada);
     links::open(&cy, "accept", &archive.expected["group"]["link"]);
     chats::agree(&[&ada, &bob, &cy]);

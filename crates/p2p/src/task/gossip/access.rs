@@ -48,6 +48,8 @@ struct Standing {
     author: Option<(Account, u64)>,
     /// The accounts that its tokens give it a right to.
     proved: BTreeSet<Account>,
+    /// Whether it has a friend's pair key.
+    is_paired: bool,
     admitted: Arc<BTreeSet<Account>>,
     /// Its subscriptions to the restricted feeds that it is not admitted to.
     withheld: BTreeSet<Topic>,
@@ -91,6 +93,7 @@ impl Access {
         let has = |token: &Token| !tags.is_empty() && tags.contains(&token.tag(&from, &to));
         let friends = self.privacy.tokens.iter().filter(|(_, token)| has(token));
         let groups = self.privacy.groups.iter().filter(|(token, _)| has(token));
+        standing.is_paired = self.privacy.pairs.iter().any(has);
         let members = groups.flat_map(|(_, members)| members);
         standing.proved = friends
             .map(|(owner, _)| owner)
@@ -138,6 +141,17 @@ impl Gossip {
             || standing.is_some_and(|standing| standing.admitted.contains(&account))
     }
 
+    /// Whether a peer gets an account's records. A device of an earlier epoch does, to learn of the revocation.
+    pub(super) fn may_answer(&self, peer: PeerId, account: Account) -> bool {
+        let author = self
+            .access
+            .peers
+            .get(&peer)
+            .and_then(|standing| standing.author);
+        self.is_visible(peer, account)
+            || !self.is_concealed(account) && author.is_some_and(|(of, _)| of == account)
+    }
+
     pub(in crate::task) fn is_topic_visible(&self, peer: PeerId, topic: Topic) -> bool {
         let account = self.watched.get(&topic);
         account.is_none_or(|account| self.is_visible(peer, *account))
@@ -161,6 +175,7 @@ impl Gossip {
                         .is_some_and(|heads| heads.epoch() <= epoch)
             };
             standing.author.is_some_and(is_close)
+                || standing.is_paired
                 || self.own().is_some_and(|own| standing.proved.contains(&own))
         })
     }
@@ -178,6 +193,9 @@ impl Gossip {
         };
         self.access.trusted.contains(&peer)
             || standing.proved.contains(&account)
+            || standing
+                .author
+                .is_some_and(|(of, _)| self.access.privacy.successors.contains(&(of, account)))
             || self.access.authors.get(&account).is_some_and(is_author)
             || self.has_requested(peer, account)
     }
@@ -313,7 +331,12 @@ impl Gossip {
         // The tag of a small group would tell its members whose node this is.
         let groups = groups
             .filter(|(_, members)| is_close || !members.iter().all(|one| self.is_concealed(*one)));
-        let friends = privacy.tokens.iter().map(|(_, token)| *token);
+        let friends = privacy
+            .tokens
+            .iter()
+            .map(|(_, token)| token)
+            .chain(&privacy.pairs)
+            .copied();
         let tokens = Vec::from_iter(friends.chain(groups.map(|(token, _)| *token)));
         let pass = if is_close {
             privacy.pass.clone()
@@ -353,6 +376,7 @@ impl Gossip {
         standing.proof = proof;
         let mut accounts = Vec::from_iter(standing.admitted.iter().copied());
         accounts.extend(standing.author.map(|(account, _)| account));
+        accounts.extend(self.access.privacy.successors.iter().map(|(_, old)| old));
         self.access.match_tags(peer);
         accounts.extend(&self.access.peers[&peer].proved);
         if self.may_identify_to(peer) != was_close {

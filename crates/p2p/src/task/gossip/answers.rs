@@ -165,7 +165,7 @@ impl Gossip {
             match self
                 .heads
                 .get(account)
-                .filter(|_| self.is_visible(peer, *account))
+                .filter(|_| self.may_answer(peer, *account))
             {
                 Some(heads) => {
                     let is_known = Short::of_heads(heads) == *known;
