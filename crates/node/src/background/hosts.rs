@@ -159,6 +159,9 @@ impl Node {
             HostState::Removed => backoff(REMOVED_INTERVAL),
             _ => backoff(RETRY_INTERVAL),
         };
+        if let Some(since) = connected.filter(|_| is_replaced) {
+            pause = pause.min(HANDOVER.saturating_sub(since.elapsed()).max(MIN_INTERVAL));
+        }
         if has_left || new != host {
             // A change in the meantime wins, and the request is repeated.
             let replace = |stored: Option<Host>| match stored == Some(host) {

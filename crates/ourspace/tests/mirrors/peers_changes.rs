@@ -10,7 +10,7 @@ use super::{
 use crate::{
     account::cli_init_terminal::terminal,
     messages::direct::without_tox,
-    nodes::{Node, until},
+    nodes::{Node, until, within},
     owner::{Phrases, device, has_banner, set_clock},
     served::Guest,
     support::Shell,
@@ -212,7 +212,8 @@ mod slow {
         ada.shell
             .run(&["host", "move", "--all-devices", &code(&new.shell)])
             .ok();
-        until("the end of the account", || {
+        // The old mirror first gets 55 seconds to hand over what it holds.
+        within(Duration::from_secs(115), "the end of the account", || {
             status(&old)["mirror"]["users"] == serde_json::json!([]) && !folder(&old, &ada).exists()
         });
     }

@@ -44,7 +44,7 @@ complaints.push(...installabilityErrors);
 await profile.grantPermissions(["notifications"]);
 const keys = { p256dh: createECDH("prime256v1").generateKeys("base64url"), auth: "A".repeat(22) };
 await page.addInitScript((subscription) => (PushManager.prototype.subscribe = async () => subscription), {
-  endpoint: new URL("/push", job.mirror).href,
+  endpoint: `http://127.0.0.1:${new URL(job.mirror).port}/push`,
   keys,
 });
 await page.goto(new URL("/settings/phone", job.user).href);

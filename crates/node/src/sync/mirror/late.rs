@@ -208,9 +208,10 @@ pub(crate) async fn fetch<S: Session>(
             late_work::offer(home, writer, &version.record, items)?;
             (version.blocks, version.is_done) = (HashMap::new(), true);
         }
-        Ok(match is_useful {
+        match is_useful {
             true => writer.put_late_version(&version)?,
             false => writer.remove_late_version(account)?,
-        })
+        }
+        Ok(())
     })
 }
