@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use ourspace_node::{
     Home,
-    hosting::mirror_addresses,
+    hosting::{is_hidden, mirror_addresses},
     sync::{
         connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
         discovery::{Connected, Directory, Discovery, Method, Outcome},
@@ -189,6 +189,8 @@ impl Uplink {
             media_waiting: self.discovery.media_waiting(),
         };
         Ok(NetworkView {
+            // The network layer hears of a change a moment later.
+            is_hidden: status.is_hidden || is_hidden(&self.tor.home).unwrap_or(true),
             mirrors: mirror_addresses(&self.tor.home).unwrap_or_default(),
             ipfs_peers: network.ipfs.peers,
             ..NetworkView::new(&status, connectivity)

@@ -69,9 +69,11 @@ impl Hosts<'_> {
     pub fn suggests_backup(self) -> Result<bool> {
         let all = self.all()?;
         let home = self.0.home();
-        Ok((all.is_empty() || all.iter().any(|one| one.backup.enabled))
-            && account::origin(home)? != Some(Origin::Elsewhere)
-            && !vault::is_off(home.store().read()?.private()?)?)
+        Ok(
+            (!all.iter().any(Host::has_code) || all.iter().any(|one| one.backup.enabled))
+                && account::origin(home)? != Some(Origin::Elsewhere)
+                && !vault::is_off(home.store().read()?.private()?)?,
+        )
     }
 
     /// The host names of the mirrors that the user keeps, which a restore asks for.

@@ -51,8 +51,12 @@ struct Attempt {
 }
 
 impl Node {
-    /// Runs one loop for each mirror, so that an unreachable one delays no other.
     pub(super) async fn watch_hosts(self: &Arc<Self>) {
+        tokio::join!(self.watch_each_host(), self.watch_listed_mirror());
+    }
+
+    /// Runs one loop for each mirror, so that an unreachable one delays no other.
+    async fn watch_each_host(self: &Arc<Self>) {
         let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
         watcher.set_dormant(true);
         let mut loops = FuturesUnordered::new();

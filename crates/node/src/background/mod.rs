@@ -13,6 +13,7 @@ mod host_backups;
 mod hosted;
 mod hosts;
 mod links;
+mod listed_mirror;
 mod names;
 mod own_feed;
 mod payments;

@@ -34,7 +34,7 @@ pub(crate) fn are_gone(private: Private<'_>) -> Result<bool, StoreError> {
 }
 
 /// Whether this device hides behind a mirror (spec 8.14). A browser and a Tor-only node have no address to hide.
-pub(crate) fn is_hidden(home: &Home) -> Result<bool, StoreError> {
+pub fn is_hidden(home: &Home) -> Result<bool, StoreError> {
     let hides = |one: &Mirror| !one.is_direct && one.failure != Some(Refusal::NotPaired);
     Ok(!IN_BROWSER
         && kept(home.store().read()?.private()?)?.iter().any(hides)

@@ -23,6 +23,8 @@ pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
 pub use privacy::privacy;
+
+pub use crate::home::mirrors::is_hidden;
 pub use server::{
     DEFAULT_QUOTA,
     front_page::{FrontPageChange, JoinAnswer, public_page},

@@ -1,8 +1,8 @@
 //! A node names and serves a friend's feed only to those with a right to it.
 
 use crate::{
-    messages::direct::{catches_up, without_tox},
-    mirrors::hosting::{close_laptop, mirror, user_of},
+    messages::direct::{catches_up, second_device, without_tox},
+    mirrors::hosting::{close_laptop, mirror, status, user_of},
     nodes::{Node, until},
     observed::{befriend, reaches},
     support::Shell,
@@ -10,6 +10,10 @@ use crate::{
 
 fn node() -> Node {
     without_tox(Shell::new())
+}
+
+fn peer_id(node: &Node) -> &str {
+    node.listen.rsplit('/').next().unwrap()
 }
 
 /// Has a stranger ask a node for an account that it has, and then for one that it must not admit to.
@@ -22,10 +26,9 @@ fn probe(holder: &Node, public: &Node, secret: &Node) {
         !stranger.texts(&public.account).is_empty()
     });
     let peers = stranger.shell.json(&["peers"]);
-    let holder_id = holder.listen.rsplit('/').next().unwrap();
     let mut peers = peers.as_array().unwrap().iter();
     assert_eq!(
-        peers.find(|one| one["peer"] == holder_id).unwrap()["overlap"],
+        peers.find(|one| one["peer"] == peer_id(holder)).unwrap()["overlap"],
         1
     );
     assert_eq!(stranger.texts(&secret.account), [""; 0]);
@@ -82,4 +85,58 @@ fn a_mirror_keeps_a_users_friends_secret_and_still_carries_their_posts() {
     probe(&mirror, &ada, &bea);
     ada.start();
     until("Bea's posts", || ada.texts(&bea.account).len() == 2);
+}
+
+#[test]
+fn users_of_different_mirrors_become_friends_whichever_hears_of_the_other_first() {
+    let mirrors = [mirror(), mirror()];
+    let [ada, bea] = mirrors.each_ref().map(user_of);
+    ada.post(&["Hello"]);
+    ada.shell.run(&["host", "wait"]).ok();
+    // Bea's mirror keeps the feed for her before it knows where that is.
+    bea.shell.run(&["friend", "add", &ada.account]).ok();
+    until("the request", || {
+        status(&bea)["hosts"][0]["accounts"] == 1
+            && status(&bea)["hosts"][0]["state"] == "undelivered"
+    });
+    let link = ada.shell.json(&["invite", "create"])["link"].take();
+    bea.shell
+        .run(&["invite", "accept", link.as_str().unwrap()])
+        .ok();
+    reaches(&ada, &bea, "friends");
+    reaches(&bea, &ada, "friends");
+}
+
+#[test]
+fn a_follower_meets_none_of_the_computers_of_an_account_with_a_mirror() {
+    let mirror = mirror();
+    let ada = user_of(&mirror);
+    ada.post(&["First"]);
+    let second = second_device(&ada);
+    until("the second computer's pairing", || {
+        status(&second)["hidden"] == true
+    });
+    until("its link", || {
+        !second.shell.run(&["invite"]).out.contains(peer_id(&second))
+    });
+    let stranger = node();
+    stranger
+        .shell
+        .run(&[
+            "follow",
+            second.shell.json(&["invite"])["link"].as_str().unwrap(),
+        ])
+        .ok();
+    for device in [&ada, &second] {
+        catches_up(&stranger, device, peer_id(device));
+    }
+    let peers = stranger.shell.json(&["peers"]);
+    let peers = Vec::from_iter(
+        peers
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|one| one["peer"].as_str().unwrap()),
+    );
+    assert_eq!(peers, [peer_id(&mirror)]);
 }

@@ -78,6 +78,8 @@ pub(crate) struct Behaviour {
     dials: HashSet<ConnectionId>,
     /// The queries that somebody waits for. Their dials try all addresses at once.
     pub(crate) urgent: HashSet<QueryId>,
+    /// Whether the other queries ask only the nodes that are connected.
+    pub(crate) is_reserved: bool,
     keys: VecDeque<(Position, Key)>,
     events: VecDeque<ToSwarm<Event, Order>>,
 }
@@ -106,6 +108,7 @@ impl Behaviour {
             waiting: HashMap::new(),
             dials: HashSet::new(),
             urgent: HashSet::new(),
+            is_reserved: false,
             keys: VecDeque::new(),
             events: VecDeque::new(),
         }
@@ -274,6 +277,9 @@ impl Behaviour {
                 handler: NotifyHandler::One(connection.id),
                 event: Order::Send(id, message),
             });
+        }
+        if self.is_reserved && !self.urgent.contains(&id.query) {
+            return self.fail([id]);
         }
         let waiting = self.waiting.entry(peer).or_default();
         waiting.push((id, message));

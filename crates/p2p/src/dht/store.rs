@@ -189,6 +189,10 @@ impl RowStore {
         self.providers.add(record, &self.own);
     }
 
+    pub(crate) fn remove_provider(&mut self, key: &Key, provider: &PeerId) {
+        self.providers.remove(&RecordKey::new(key), provider);
+    }
+
     /// The provider records of a key, the newest first.
     pub(super) fn providers(&self, key: &Key) -> impl Iterator<Item = ProviderRecord> + use<> {
         self.providers.of(&RecordKey::new(key)).into_iter().rev()

@@ -3,7 +3,10 @@
 use libp2p::PeerId;
 use ourspace_protocol::{
     account::Account,
-    machine::{dht::Effort, rows::Key},
+    machine::{
+        dht::Effort,
+        rows::{self, Key},
+    },
     message::Topic,
     seams::Privacy,
     time::Millis,
@@ -118,18 +121,18 @@ impl Task {
     pub(super) fn needs_outsiders(&self, account: Account) -> bool {
         self.gossip.access.guarded.contains(&account)
             && !self.avoids_search(account)
-            && self.gossip.members(account).is_empty()
+            && !self.gossip.has_source(account)
     }
 
     /// The connected peers to fetch a feed from. Outsiders count only if the user has named them, because anybody
     /// could otherwise subscribe to an account and see whether this node asks for it.
     pub(super) fn sources(&self, account: Account) -> Vec<PeerId> {
-        if !self.needs_outsiders(account) {
-            return self.gossip.members(account);
+        let mut all = self.gossip.members(account);
+        if self.needs_outsiders(account) {
+            let outsiders = self.gossip.outsiders(Topic::of(account)).into_iter();
+            all.splice(0..0, outsiders.filter(|peer| self.reconnect.is_named(peer)));
         }
-        let mut outsiders = self.gossip.outsiders(Topic::of(account));
-        outsiders.retain(|peer| self.reconnect.is_named(peer));
-        outsiders
+        all
     }
 
     /// Asks named outsiders for an account's records, since they push none.
@@ -164,6 +167,17 @@ impl Task {
         }
     }
 
+    /// On a mirror: forgets what a user's device has announced before it was paired, or since it stopped hiding.
+    pub(super) fn forget_device(&mut self, device: PeerId, accounts: &[Account]) {
+        self.rows().remove_node(&device);
+        self.contact_dht().remove_peer(&device);
+        for account in accounts {
+            self.rows()
+                .store
+                .remove_provider(&rows::key_of(*account), &device);
+        }
+    }
+
     /// Notes whether a hidden node has to do without its mirrors.
     pub(super) fn check_mirrors(&mut self, now: Millis) {
         let has_mirror = self
@@ -171,6 +185,8 @@ impl Task {
             .mirrors
             .iter()
             .any(|peer| self.peers.speaks(peer));
+        // A small club's DHT has few nodes, so each could tell that a caller is one of the mirror's users.
+        self.rows().is_reserved = self.is_hidden() && has_mirror;
         let is_missing = self.is_hidden() && !has_mirror && self.peers.speaking() > 0;
         self.mirror_missing_since = is_missing.then(|| self.mirror_missing_since.unwrap_or(now));
         let since = self.mirror_missing_since;
@@ -180,6 +196,7 @@ impl Task {
             let out = self.gossip.set_privacy(privacy, is_stranded, now);
             self.execute(out);
             if is_stranded {
+                self.provide_token();
                 self.upkeep
                     .search_again(&self.gossip.heads.keys().copied().collect(), now);
             }

@@ -32,7 +32,7 @@ pub(crate) use super::view::domain;
 use super::{BackupCause, HostError, HostState, MirrorAddress, alerts, handles};
 use crate::{
     home::{Home, mirrors::HOSTS},
-    identity::vault,
+    identity::{device_trust, vault},
     publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,
 };
@@ -90,6 +90,7 @@ pub(crate) fn update(
     match change(writer.setting(&key)?) {
         Some(host) => writer.put_setting(&key, &host),
         None => {
+            device_trust::note_mirror(writer)?;
             writer.put_backup_chain(peer, None)?;
             writer.stop_unused_change_log()?;
             writer.remove_setting(&key)
@@ -190,6 +191,23 @@ impl Host {
             is_direct: false,
             backup: Schedule::default(),
         }
+    }
+
+    /// A mirror that the account's record lists, which this device may use without a code.
+    pub(crate) fn listed(location: &str) -> Option<Self> {
+        let (address, peer) = location.rsplit_once("/p2p/")?;
+        let addresses = Vec::from_iter((!address.is_empty()).then(|| location.to_owned()));
+        Some(Self {
+            code: [0; 32],
+            ..Self::new(
+                &PairingCode::new([0; 16], peer.to_owned(), addresses),
+                false,
+            )
+        })
+    }
+
+    pub(crate) fn has_code(&self) -> bool {
+        self.code != [0; 32]
     }
 
     pub(crate) fn address(&self) -> MirrorAddress {

@@ -200,6 +200,15 @@ impl Gossip {
             || self.has_requested(peer, account)
     }
 
+    /// Whether a member is connected that may have a feed for other reasons than this node: none of the user's
+    /// mirrors and devices, and on a mirror no user's device.
+    pub(in crate::task) fn has_source(&self, account: Account) -> bool {
+        let is_dependent = |peer: &PeerId| {
+            self.access.trusted.contains(peer) || self.has_requested(*peer, account)
+        };
+        !self.members(account).iter().all(is_dependent)
+    }
+
     /// The peers whose subscriptions to an account are withheld.
     pub(in crate::task) fn outsiders(&self, topic: Topic) -> Vec<PeerId> {
         let peers = self.access.peers.iter();
