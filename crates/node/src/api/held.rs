@@ -65,6 +65,8 @@ pub struct HeldItem {
     /// Why it waits, if it goes by itself. Otherwise it waits for you.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiting: Option<&'static str>,
+    /// False while it waits behind a ban or a revocation, which `held send` cannot override.
+    pub can_send: bool,
     /// Why the last attempt to send it has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
@@ -281,6 +283,11 @@ pub(super) fn describe_queued(reader: &Reader<'_>, one: &Queued) -> Result<HeldI
         text,
         date: rfc3339(one.date),
         waiting: (!one.is_held).then_some(why),
+        can_send: one.is_held
+            || one.action.shuts_out()
+            || !waiting::due(private, one.scope)?
+                .iter()
+                .any(|other| other.action.shuts_out()),
         problem: one.problem.clone(),
         community,
     })
@@ -303,6 +310,7 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
         text,
         date: rfc3339(date),
         waiting: None,
+        can_send: true,
         problem: None,
         community: None,
     };

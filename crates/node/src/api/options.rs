@@ -1,5 +1,6 @@
 //! The app's preferences as one document, for the CLI and the HTTP API.
 
+use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -87,6 +88,16 @@ impl Snapshot<'_> {
     /// The default audience of posts and events.
     pub fn default_audience(&self) -> Result<DefaultAudience, ReadError> {
         Ok(default_audience::get(self.reader.private()?)?)
+    }
+
+    /// The audience that a composer starts with: Friends until a new device has heard of the account's default.
+    pub fn preselected_audience(&self, own: Account) -> Result<DefaultAudience, ReadError> {
+        Ok(
+            match default_audience::is_unknown(self.reader.private()?, own)? {
+                true => DefaultAudience::Friends,
+                false => self.default_audience()?,
+            },
+        )
     }
 
     /// The preferences.

@@ -51,6 +51,9 @@ impl Context {
         let HeldItem { id, kind, .. } = &*item;
         let text = match (&item.problem, item.waiting) {
             (Some(why), None) => format!("{kind} {id} was not sent: {why}\nsee `ourspace held`"),
+            _ if !item.can_send => format!(
+                "{kind} {id} is waiting behind a ban or a revocation, and goes by itself after that"
+            ),
             (problem, why) => format!(
                 "{kind} {id} is waiting to be sent: {}\nit goes by itself while your node runs; \
                  `ourspace held send {id}` sends it now",

@@ -220,7 +220,16 @@ fn a_return_by_phrase_asks_about_the_earlier_device() {
     follower.follow(&old.account, &old);
     follower.wait_for_feed(&old);
     old.kill();
-    let new = beside(words.restore().1, &follower);
+    let new = without_tox(words.restore().1);
+    // It cannot know the account's default audience yet.
+    let is_for_friends = || {
+        Guest::enter(&new.app)
+            .page("/")
+            .contains(r#"value="friends" selected"#)
+    };
+    assert!(is_for_friends());
+    new.dial(&follower);
+    until("the default", || !is_for_friends());
     until("the question", || has_banner(&new, "Do you still have it?"));
     assert_eq!(listed(&new, &old.shell)["may_be_lost"], true);
     new.shell

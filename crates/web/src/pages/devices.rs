@@ -79,6 +79,7 @@ impl Page {
     fn state(&self, device: &DeviceView) -> String {
         let words = self.shell.words;
         match device.state {
+            _ if device.revoking => words.t("device-revoking"),
             DeviceState::Valid if device.this => words.t("device-this"),
             DeviceState::Valid => words.t("device-valid"),
             DeviceState::Expired => words.t("device-ended"),
@@ -88,7 +89,7 @@ impl Page {
     }
 
     fn is_gone(device: &DeviceView) -> bool {
-        device.state == DeviceState::Revoked
+        device.state == DeviceState::Revoked || device.revoking
     }
 }
 

@@ -30,8 +30,9 @@ impl Page {
 
     /// Whether something waits for a community's holders, or else for the user's other devices.
     fn waits(&self, in_community: bool) -> bool {
-        (self.items(true).iter())
-            .any(|one| one.kind != "device" && one.community.is_some() == in_community)
+        (self.items(true).iter()).any(|one| {
+            one.kind != "device" && one.can_send && one.community.is_some() == in_community
+        })
     }
 
     fn has_restored(&self) -> bool {

@@ -409,7 +409,11 @@ impl PageRequest {
                 }),
             },
             typed: Typed {
-                audience: view.snapshot.default_audience()?.name().to_owned(),
+                audience: view
+                    .snapshot
+                    .preselected_audience(self.node().account())?
+                    .name()
+                    .to_owned(),
                 groups: view.snapshot.group_names()?,
                 unconfirmed: view.snapshot.unconfirmed_friends()?,
                 networks: view

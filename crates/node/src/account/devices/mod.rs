@@ -193,6 +193,8 @@ pub struct DeviceView {
     pub approved_after: Option<String>,
     /// Whether this device, made from the recovery phrase, may have replaced it. Approve or revoke it.
     pub may_be_lost: bool,
+    /// Whether its revocation waits for a source.
+    pub revoking: bool,
     /// The confirmation code that it needs after another device's revocation, until it has used that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<String>,
@@ -228,6 +230,7 @@ pub fn list(home: &Home, now: Millis) -> Result<Vec<DeviceView>, DevicesError> {
         let seen = own.entry(grant.device).map_or(now, |one| one.seen);
         DeviceView {
             approval,
+            revoking: own.leaving().contains(&grant.device),
             may_be_lost: earlier.contains(&grant.device),
             answer: lacks_grant(grant).then(|| encode_answer(signed.get())),
             approved_after: (approval == Some(DeviceApproval::Pending))

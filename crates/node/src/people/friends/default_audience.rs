@@ -6,6 +6,8 @@ use ourspace_store::{Document, Private, Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::identity::device_trust;
+
 const ROW: [u8; 32] = [0; 32];
 /// The kind of its shared preference.
 pub(crate) const PREFERENCE: &str = "default-audience";
@@ -57,6 +59,16 @@ pub(crate) fn get(private: Private<'_>) -> Result<DefaultAudience, StoreError> {
         true => DefaultAudience::Friends,
         false => DefaultAudience::Public,
     }))
+}
+
+/// Whether this device has joined an older account, and has no record of its other devices yet.
+pub(crate) fn is_unknown(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
+    let Some(joined) = device_trust::joined(private)? else {
+        return Ok(false);
+    };
+    let heads = private.heads(own)?;
+    let mut grants = heads.iter().filter_map(|head| head.get().grant.as_ref());
+    Ok(stored(private)?.is_none() && grants.all(|one| one.grant.issued_at >= joined))
 }
 
 pub(crate) fn set(writer: &Writer<'_>, audience: DefaultAudience) -> Result<(), StoreError> {

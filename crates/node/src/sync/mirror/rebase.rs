@@ -99,5 +99,9 @@ fn posts(
 fn may_add(writer: &Writer<'_>, identity: &Identity) -> Result<bool, StoreError> {
     let heads = writer.heads(identity.account)?;
     let grant = &identity.grant.get().grant;
-    Ok(grant.epoch < heads.epoch() || device_trust::stayed(&heads, grant))
+    // A device that is newer than the revocation cannot be the lost one.
+    let revocation = heads.iter().find(|head| head.get().grant.is_none());
+    let times = revocation.zip(device_trust::joined(writer.private())?);
+    let is_newer = times.is_some_and(|(head, joined)| head.record().timestamp < joined);
+    Ok(grant.epoch < heads.epoch() || is_newer || device_trust::stayed(&heads, grant))
 }

@@ -21,8 +21,7 @@ use crate::{
     failure::Failure,
 };
 
-const REMOVED: &str = "removed; they cannot read your later posts for friends (if you have other \
-                       devices, let them sync before you post from them)";
+const REMOVED: &str = "removed; they cannot read your later posts for friends";
 
 /// The arguments.
 #[derive(Debug, Args)]

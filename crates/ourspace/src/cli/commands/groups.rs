@@ -20,7 +20,7 @@ pub(crate) enum Recovery {
     Phrases(phrases::Arguments),
     /// Show or set up automatic backups
     Backups(backups::Arguments),
-    /// Review what a restored data directory was about to send
+    /// List, send or discard what is waiting to be sent
     Held(held::Arguments),
     /// Encrypt your data on this computer
     Encryption(encryption::Arguments),

@@ -257,6 +257,10 @@ fn show(view: &HostingView, context: &Context) -> Outcome {
     };
     if view.hidden {
         lines.push("Strangers find only your mirror, not this computer.".to_owned());
+    } else if !view.hosts.is_empty() {
+        lines.push(
+            "This computer does not hide behind it: see `ourspace host direct --help`.".to_owned(),
+        );
     }
     if !view.hosts.is_empty() && launch::link(&context.home).is_none() {
         lines.push("Your node is not running, so nothing is being sent.".to_owned());

@@ -313,6 +313,9 @@ fn create(
     let who = match options.uses {
         None if group.is_some() => "Anyone who has it can join".to_owned(),
         None | Some(1) => "One person can accept it".to_owned(),
+        Some(uses) if group.is_none() => {
+            format!("{uses} people can accept it, and you confirm each as a friend")
+        }
         Some(uses) => format!("{uses} people can accept it"),
     };
     let invite = Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors);
@@ -386,7 +389,12 @@ fn accept(node: &Node, link: &str, may_use_mirror: bool, context: &Context) -> R
     if let Some(mirror) = &place {
         if !context.json {
             context.output.say(format_args!(
-                "You have no mirror, and can become a guest of {}. {} {}",
+                "You have no mirror, and {} a guest of {}. {} {}",
+                if context.can_ask() {
+                    "can become"
+                } else {
+                    "become"
+                },
                 harmless(&mirror.name),
                 Explain::english().host_disclosure(),
                 Explain::english().host_backup_disclosure()

@@ -100,6 +100,7 @@ fn list(context: &Context) -> Outcome {
 
 fn describe(view: &DeviceView) -> String {
     let state = match view.state {
+        _ if view.revoking => "its revocation is waiting; see `ourspace held`".to_owned(),
         _ if view.approval == Some(DeviceApproval::Denied) => "denied, but not revoked".to_owned(),
         _ if let Some(date) = &view.approved_after => {
             format!("NEW: gets your messages on {date}, unless you deny it")
