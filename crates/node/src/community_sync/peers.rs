@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::group::GroupId;
 use ourspace_platform::IN_BROWSER;
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, host::Refusal};
 use ourspace_store::StoreError;
 
 use crate::{
@@ -80,7 +80,8 @@ impl Communities<'_> {
         let joined = memberships.iter().filter(|one| one.joining.is_none());
         let joined = BTreeSet::from_iter(joined.map(|one| one.id));
         let mut hosts = client::hosts(&reader)?;
-        hosts.retain(|host| host.is_usable());
+        // A device that its mirror refuses reads like any member.
+        hosts.retain(|host| host.is_usable() && host.failure != Some(Refusal::Revoked));
         let own = self.0.account();
         let devices = device_trust::devices(private, own, device_trust::epoch(private, own)?)?;
         let (current, revoked): (Vec<_>, Vec<_>) =

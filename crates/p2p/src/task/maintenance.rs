@@ -32,7 +32,9 @@ impl Task {
         }
         self.cancel_unwanted_lookups();
         self.rows().client.awake(now);
-        let is_alone = self.rows().client.table().nodes().len() == 0;
+        // A mirror may be the only DHT server of its users, and then stores their entries itself.
+        let has_clients = self.gossip.access.privacy.is_mirror && self.peers.speaking() > 0;
+        let is_alone = self.rows().client.table().nodes().len() == 0 && !has_clients;
         self.upkeep_paused = is_alone;
         if is_alone || self.rows().client.open_queries() > MAX_QUERIES {
             self.upkeep.wait(now + BOOTSTRAP_DELAY);

@@ -208,6 +208,7 @@ impl Task {
                 self.upkeep
                     .search_again(&std::mem::take(&mut self.searched_offline), now);
                 self.check_mirrors(now);
+                self.resume_upkeep();
                 self.ask_who_speaks(peer);
                 self.send_successions(peer);
                 self.request_peers(now);
