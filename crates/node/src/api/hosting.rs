@@ -216,7 +216,6 @@ impl Mirror<'_> {
                 rendezvous::offer(self.0.home(), grant.account, offer, self.0.now())?.map(Box::new);
         }
         let mut feeds = request.accounts;
-        feeds.push(grant.account);
         if let Some(Action::Resolve(account)) = request.action {
             feeds.push(account);
         }

@@ -23,6 +23,9 @@ use crate::config::Clock;
 
 const PROVIDER_TTL: Duration = Duration::from_secs(48 * 60 * 60);
 
+/// Four times the devices that a mirror's users can have.
+const MAX_DEVICES: usize = 8_000;
+
 /// Why another node's entry was not stored.
 #[derive(Debug)]
 pub(super) enum Refused {
@@ -39,6 +42,8 @@ pub(crate) struct RowStore {
     clock: Clock,
     /// Keys of the accounts that this node follows publicly.
     followed: BTreeSet<Key>,
+    /// On a mirror, its users' devices, which it does not name as providers of those accounts.
+    devices: BTreeSet<PeerId>,
     pub(super) budgets: Budgets,
     /// The saved entries that have yet to be verified.
     unloaded: std::collections::BTreeMap<Key, Vec<u8>>,
@@ -60,6 +65,7 @@ impl RowStore {
             shelf,
             clock,
             followed: BTreeSet::new(),
+            devices: BTreeSet::new(),
             budgets: Budgets::default(),
         };
         store.load_more();
@@ -189,13 +195,22 @@ impl RowStore {
         self.providers.add(record, &self.own);
     }
 
-    pub(crate) fn remove_provider(&mut self, key: &Key, provider: &PeerId) {
-        self.providers.remove(&RecordKey::new(key), provider);
+    pub(crate) fn conceal(&mut self, device: PeerId) {
+        if self.devices.len() >= MAX_DEVICES {
+            self.devices.pop_first();
+        }
+        self.devices.insert(device);
     }
 
-    /// The provider records of a key, the newest first.
+    pub(crate) fn is_concealed(&self, peer: &PeerId) -> bool {
+        self.devices.contains(peer)
+    }
+
+    /// The provider records of a key, newest first.
     pub(super) fn providers(&self, key: &Key) -> impl Iterator<Item = ProviderRecord> + use<> {
-        self.providers.of(&RecordKey::new(key)).into_iter().rev()
+        let mut all = self.providers.of(&RecordKey::new(key));
+        all.retain(|one| !(self.followed.contains(key) && self.is_concealed(&one.provider)));
+        all.into_iter().rev()
     }
 }
 

@@ -63,7 +63,7 @@ impl Task {
         match command {
             HostCommand::Serve(server) => self.hosts.server = Some(server),
             HostCommand::Offer(peer, accounts) => {
-                self.forget_device(peer, &accounts);
+                self.conceal_device(peer);
                 let actions = self.gossip.offer(peer, &accounts, self.now());
                 self.execute(actions);
             }

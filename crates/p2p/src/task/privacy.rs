@@ -3,10 +3,7 @@
 use libp2p::PeerId;
 use ourspace_protocol::{
     account::Account,
-    machine::{
-        dht::Effort,
-        rows::{self, Key},
-    },
+    machine::{dht::Effort, rows::Key},
     message::Topic,
     seams::Privacy,
     time::Millis,
@@ -66,6 +63,7 @@ impl Task {
         let is_stranded = self.gossip.access.is_stranded && privacy.is_hidden;
         let out = self.gossip.set_privacy(privacy, is_stranded, now);
         self.execute(out);
+        self.check_mirrors(now);
         if self.is_hidden() != was_hidden {
             self.change_role(now);
         } else if let Some(key) = old_key.filter(|key| Some(*key) != self.own_token_key()) {
@@ -167,15 +165,11 @@ impl Task {
         }
     }
 
-    /// On a mirror: forgets what a user's device has announced before it was paired, or since it stopped hiding.
-    pub(super) fn forget_device(&mut self, device: PeerId, accounts: &[Account]) {
+    /// On a mirror: stops naming a user's device to others, whatever it has announced before it was paired.
+    pub(super) fn conceal_device(&mut self, device: PeerId) {
         self.rows().remove_node(&device);
+        self.rows().store.conceal(device);
         self.contact_dht().remove_peer(&device);
-        for account in accounts {
-            self.rows()
-                .store
-                .remove_provider(&rows::key_of(*account), &device);
-        }
     }
 
     /// Notes whether a hidden node has to do without its mirrors.
@@ -185,12 +179,12 @@ impl Task {
             .mirrors
             .iter()
             .any(|peer| self.peers.speaks(peer));
-        // A small club's DHT has few nodes, so each could tell that a caller is one of the mirror's users.
-        self.rows().is_reserved = self.is_hidden() && has_mirror;
         let is_missing = self.is_hidden() && !has_mirror && self.peers.speaking() > 0;
         self.mirror_missing_since = is_missing.then(|| self.mirror_missing_since.unwrap_or(now));
         let since = self.mirror_missing_since;
         let is_stranded = since.is_some_and(|since| since.abs_diff(now) >= STRANDED_AFTER);
+        // A small club's DHT has few nodes, so each could tell that a caller is one of the mirror's users.
+        self.rows().is_reserved = self.is_hidden() && !is_stranded;
         if is_stranded != self.gossip.access.is_stranded {
             let privacy = self.gossip.access.privacy.clone();
             let out = self.gossip.set_privacy(privacy, is_stranded, now);

@@ -85,8 +85,10 @@ impl Task {
             return;
         };
         if followers.is_empty() {
-            let referred =
-                swarm.respond(from, &self.gossip.members(*account), &mut self.swarms.rng);
+            let mut members = self.gossip.members(*account);
+            let store = &self.swarm.behaviour().rows.store;
+            members.retain(|peer| *peer == from || !store.is_concealed(peer));
+            let referred = swarm.respond(from, &members, &mut self.swarms.rng);
             let addresses = Vec::from_iter(
                 referred
                     .into_iter()

@@ -101,7 +101,7 @@ impl Task {
 
     /// Adds a server of the OurSpace DHT, with addresses that may replace its known ones.
     pub(super) fn add_route(&mut self, peer: PeerId, addresses: Vec<Multiaddr>, replaces: bool) {
-        if self.gossip.is_users_device(peer) {
+        if self.rows().store.is_concealed(&peer) {
             return;
         }
         self.rows().add_node(peer, addresses, replaces);

@@ -122,10 +122,17 @@ pub(super) fn keep(
     let stored = writer.root(account)?.map(|root| root.cid);
     let is_stored =
         |head: &&Verified<SignedRecord>| Some(head.record().root) == stored && is_late(head, heads);
-    let Some(mut version) = before.iter().find(is_stored).map(without_blocks) else {
+    let reader = home.store().read()?;
+    // The newest head's tree may never have arrived.
+    let last_whole = reader.last_whole(account)?;
+    let Some(mut version) = before
+        .iter()
+        .chain(&last_whole)
+        .find(is_stored)
+        .map(without_blocks)
+    else {
         return Ok(());
     };
-    let reader = home.store().read()?;
     while let Some(cid) = next_block(&version) {
         let Ok(Some(block)) = feed_block(&reader, account, cid) else {
             return Ok(());
@@ -150,10 +157,13 @@ pub(super) fn want(
         }
         false => writer.follow(account)?.is_some_and(|one| one.pinned),
     };
-    let is_newer = |old: LateVersion| !old.is_done && old.record.order() < record.order();
+    // A record whose blocks nobody serves must not keep another out.
+    let is_better = |old: LateVersion| {
+        !old.is_done && (old.blocks.is_empty() || old.record.order() < record.order())
+    };
     if is_wanted
         && is_late(record, &writer.heads(account)?)
-        && writer.late_version(account)?.is_none_or(is_newer)
+        && writer.late_version(account)?.is_none_or(is_better)
     {
         writer.put_late_version(&without_blocks(record))?;
     }
@@ -176,12 +186,12 @@ pub(crate) async fn fetch<S: Session>(
         return Ok(());
     };
     let was_wanted = version.blocks.is_empty();
-    if was_wanted {
+    if was_wanted && is_late(&version.record, &home.store().read()?.heads(account)?) {
         let mut session = open();
         while let Some(cid) = next_block(&version) {
             session.want(vec![Want { cid, place: None }]);
             let Arrival::Block(block) = session.next().await else {
-                break;
+                return Err(MirrorError::Missing(cid));
             };
             version.blocks.insert(block.cid(), block.into_bytes());
         }

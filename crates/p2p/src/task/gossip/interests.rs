@@ -155,11 +155,6 @@ impl Gossip {
                 || requested.is_some_and(|all| all.contains(&topic)))
     }
 
-    /// On a mirror: whether a peer has made a request as a user's device.
-    pub(in crate::task) fn is_users_device(&self, peer: PeerId) -> bool {
-        self.unannounced.requested.contains_key(&peer)
-    }
-
     /// On a mirror: whether a user's device has asked it to keep a feed.
     pub(super) fn has_requested(&self, peer: PeerId, account: Account) -> bool {
         let requested = self.unannounced.requested.get(&peer);
