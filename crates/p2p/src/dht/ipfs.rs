@@ -18,7 +18,7 @@ use ourspace_protocol::{
     dag::{Cid, Codec},
 };
 
-use super::providers::Providers;
+use super::providers::{Concealed, Providers};
 use crate::config::Ipfs;
 
 /// How often a DHT server refreshes its routing table. A client's is filled by its own lookups.
@@ -57,6 +57,7 @@ pub(crate) fn join(own: PeerId, which: Ipfs) -> Option<Behaviour> {
     let store = Providing {
         own,
         providers: Providers::default(),
+        concealed: Concealed::default(),
     };
     let mut kademlia = kad::Behaviour::with_config(own, store, settings);
     kademlia.set_mode(Some(mode));
@@ -85,6 +86,7 @@ pub(crate) fn network_key() -> RecordKey {
 pub(crate) struct Providing {
     own: PeerId,
     providers: Providers,
+    pub(crate) concealed: Concealed,
 }
 
 impl RecordStore for Providing {
@@ -111,7 +113,9 @@ impl RecordStore for Providing {
     }
 
     fn providers(&self, key: &RecordKey) -> Vec<ProviderRecord> {
-        self.providers.of(key)
+        let mut all = self.providers.of(key);
+        all.retain(|one| !self.concealed.contains(&one.provider));
+        all
     }
 
     /// Empty, so that Kademlia does not republish.

@@ -1,7 +1,7 @@
 //! A bounded store of provider records that is fair to new providers.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::{BTreeSet, HashMap, VecDeque},
     time::Instant,
 };
 
@@ -109,6 +109,26 @@ impl Providers {
         self.own
             .retain(|known, record| known != key || record.provider != *peer);
         self.forget(key, peer);
+    }
+}
+
+/// On a mirror, its users' devices, which it names to nobody (spec 8.14).
+#[derive(Default)]
+pub(crate) struct Concealed(BTreeSet<PeerId>);
+
+impl Concealed {
+    /// Four times the devices that a mirror's users can have.
+    const MAX: usize = 8_000;
+
+    pub(crate) fn insert(&mut self, device: PeerId) {
+        if self.0.len() >= Self::MAX {
+            self.0.pop_first();
+        }
+        self.0.insert(device);
+    }
+
+    pub(crate) fn contains(&self, peer: &PeerId) -> bool {
+        self.0.contains(peer)
     }
 }
 

@@ -18,13 +18,14 @@ use ourspace_protocol::{
     seams::DhtStore,
 };
 
-use super::{key_position, position, providers::Providers, rate_limit::Budgets};
+use super::{
+    key_position, position,
+    providers::{Concealed, Providers},
+    rate_limit::Budgets,
+};
 use crate::config::Clock;
 
 const PROVIDER_TTL: Duration = Duration::from_secs(48 * 60 * 60);
-
-/// Four times the devices that a mirror's users can have.
-const MAX_DEVICES: usize = 8_000;
 
 /// Why another node's entry was not stored.
 #[derive(Debug)]
@@ -42,8 +43,8 @@ pub(crate) struct RowStore {
     clock: Clock,
     /// Keys of the accounts that this node follows publicly.
     followed: BTreeSet<Key>,
-    /// On a mirror, its users' devices, which it does not name as providers of those accounts.
-    devices: BTreeSet<PeerId>,
+    /// These are not named as providers of those accounts.
+    pub(crate) concealed: Concealed,
     pub(super) budgets: Budgets,
     /// The saved entries that have yet to be verified.
     unloaded: std::collections::BTreeMap<Key, Vec<u8>>,
@@ -65,7 +66,7 @@ impl RowStore {
             shelf,
             clock,
             followed: BTreeSet::new(),
-            devices: BTreeSet::new(),
+            concealed: Concealed::default(),
             budgets: Budgets::default(),
         };
         store.load_more();
@@ -195,21 +196,10 @@ impl RowStore {
         self.providers.add(record, &self.own);
     }
 
-    pub(crate) fn conceal(&mut self, device: PeerId) {
-        if self.devices.len() >= MAX_DEVICES {
-            self.devices.pop_first();
-        }
-        self.devices.insert(device);
-    }
-
-    pub(crate) fn is_concealed(&self, peer: &PeerId) -> bool {
-        self.devices.contains(peer)
-    }
-
     /// The provider records of a key, newest first.
     pub(super) fn providers(&self, key: &Key) -> impl Iterator<Item = ProviderRecord> + use<> {
         let mut all = self.providers.of(&RecordKey::new(key));
-        all.retain(|one| !(self.followed.contains(key) && self.is_concealed(&one.provider)));
+        all.retain(|one| !(self.followed.contains(key) && self.concealed.contains(&one.provider)));
         all.into_iter().rev()
     }
 }

@@ -396,7 +396,9 @@ impl Task {
             return;
         };
         let mut names = ipfs.protocol_names().iter();
-        if !names.any(|name| info.protocols.contains(name)) {
+        if !names.any(|name| info.protocols.contains(name))
+            || ipfs.store_mut().concealed.contains(&peer)
+        {
             let why = "it responds, but is not an IPFS DHT server";
             return self.ipfs.bootstrap.dial_failed(connection, why, now);
         }

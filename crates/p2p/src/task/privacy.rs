@@ -168,7 +168,11 @@ impl Task {
     /// On a mirror: stops naming a user's device to others, whatever it has announced before it was paired.
     pub(super) fn conceal_device(&mut self, device: PeerId) {
         self.rows().remove_node(&device);
-        self.rows().store.conceal(device);
+        self.rows().store.concealed.insert(device);
+        if let Some(ipfs) = self.swarm.behaviour_mut().ipfs.as_mut() {
+            ipfs.remove_peer(&device);
+            ipfs.store_mut().concealed.insert(device);
+        }
         self.contact_dht().remove_peer(&device);
     }
 

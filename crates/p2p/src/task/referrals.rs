@@ -87,7 +87,7 @@ impl Task {
         if followers.is_empty() {
             let mut members = self.gossip.members(*account);
             let store = &self.swarm.behaviour().rows.store;
-            members.retain(|peer| *peer == from || !store.is_concealed(peer));
+            members.retain(|peer| *peer == from || !store.concealed.contains(peer));
             let referred = swarm.respond(from, &members, &mut self.swarms.rng);
             let addresses = Vec::from_iter(
                 referred

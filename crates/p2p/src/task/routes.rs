@@ -92,7 +92,9 @@ impl Task {
             // The peer may have found that it is unreachable.
             self.rows().remove_node(&peer);
         }
-        if info.protocols.contains(&dht::contacts::NAME) {
+        if info.protocols.contains(&dht::contacts::NAME)
+            && !self.rows().store.concealed.contains(&peer)
+        {
             route(self.contact_dht(), peer, told, dialled);
         } else {
             self.contact_dht().remove_peer(&peer);
@@ -101,7 +103,7 @@ impl Task {
 
     /// Adds a server of the OurSpace DHT, with addresses that may replace its known ones.
     pub(super) fn add_route(&mut self, peer: PeerId, addresses: Vec<Multiaddr>, replaces: bool) {
-        if self.rows().store.is_concealed(&peer) {
+        if self.rows().store.concealed.contains(&peer) {
             return;
         }
         self.rows().add_node(peer, addresses, replaces);
