@@ -82,6 +82,20 @@ fn a_new_account_is_encrypted_without_a_keyring_too() {
 }
 
 #[test]
+fn the_restore_of_an_unencrypted_backup_is_encrypted() {
+    let old = Shell::new();
+    write_secrets(&old);
+    old.run(&["backup", "a.backup"]).ok();
+    let mut shell = Shell::empty();
+    shell.env.push(("OURSPACE_ENCRYPTION", String::new()));
+    let file = old.folder().join("a.backup");
+    shell.run(&["restore", file.to_str().unwrap()]).ok();
+    assert_eq!(leaks(&shell), "");
+    assert_locked(&shell, "OURSPACE_PASSWORD");
+    assert_opens(&shell, Some(PASSWORD));
+}
+
+#[test]
 fn a_new_account_is_encrypted_and_a_lost_keyring_costs_one_prompt() {
     let keyring = Keyring::start().unwrap();
     let mut node = Node::of(encrypted(&keyring));

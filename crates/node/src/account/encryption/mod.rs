@@ -186,8 +186,8 @@ pub(crate) fn set_phase(home: &Home, phase: Phase) -> Result<(), StoreError> {
         .map_err(failed(home.path()))
 }
 
-/// Encrypts a new account's data directory before it holds any secret. Without a keyring, each start takes the password.
-pub(super) fn begin(home: &Home, grant: &SignedGrant, password: &str) -> Result<(), StoreError> {
+/// Encrypts a new or restored data directory before it is used. Without a keyring, each start takes the password.
+pub(crate) fn begin(home: &Home, grant: &SignedGrant, password: &str) -> Result<(), StoreError> {
     let is_declined = env::var_os(VARIABLE).is_some_and(|value| value.eq_ignore_ascii_case("off"));
     if !IN_BROWSER && !is_declined && header(home.path())?.is_none() {
         let key = StorageKey::generate().map_err(failed(home.path()))?;

@@ -143,8 +143,10 @@ pub(super) fn restore_with(
         return Err(BackupError::TorOnly);
     }
     account::encryption::rewrap(&restored, password)?;
-    if account_key.is_some() {
-        account::encryption::finish(&restored)?;
+    if account_key.is_some() || manifest.storage_key.is_none() {
+        let grant = account::encryption::any_grant(&restored);
+        let grant = grant.map_err(|error| BackupError::Archive(error.to_string()))?;
+        account::encryption::begin(&restored, &grant, password)?;
     }
     let revokes = republish::begin(&restored, Some(password), now, true, old_device)?;
     let saved = parse_rfc3339(&manifest.created).unwrap_or(now);
