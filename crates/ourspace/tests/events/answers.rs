@@ -8,11 +8,17 @@ use crate::{
     chain::{list, text},
     feeds::everyday::pair,
     invitations::links::{member_of, person},
-    messages::{chats::refuses, direct::second_device},
-    mirrors::hosting::{close_laptop, mirror},
+    messages::{
+        chats::refuses,
+        direct::{second_device, without_tox},
+    },
+    mirrors::{
+        backups,
+        hosting::{close_laptop, code, mirror},
+    },
     nodes::{Node, until},
     observed::befriend,
-    owner::{is_notified, set_clock},
+    owner::{Phrases, is_notified, set_clock},
     schema,
     served::{Guest, Program},
     support::Shell,
@@ -77,6 +83,31 @@ fn exports(node: &Node, text: &str) -> bool {
     grep.args(["-rqF", text])
         .arg(node.shell.folder().join("export"));
     grep.status().unwrap().success()
+}
+
+#[test]
+fn an_answer_and_its_notification_come_back_from_the_mirror() {
+    let mirror = mirror();
+    let (phrases, shell) = Phrases::create();
+    let mut ada = backups::join(shell, &code(&mirror.shell));
+    let bob = member_of(&mirror, "Bob");
+    bob.follow(&ada.account, &mirror);
+    let link = &create(&ada.shell, &[]);
+    ada.shell.run(&["host", "backup"]).ok();
+    answer(&bob, link, "going");
+    until("the notification", || is_notified(&ada, "event_going"));
+    close_laptop(&mut ada);
+
+    let shell = Shell::empty();
+    backups::restore(
+        &shell,
+        &phrases.recovery,
+        &["--mirror", &code(&mirror.shell)],
+    )
+    .ok();
+    let new = without_tox(shell);
+    expects(&new, link, &[(&bob, "going")]);
+    until("the notification", || is_notified(&new, "event_going"));
 }
 
 #[test]

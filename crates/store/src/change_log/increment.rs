@@ -254,6 +254,11 @@ impl Store {
         let states = params![CarrierState::Due as u8, CarrierState::Ignored as u8];
         tx.execute("UPDATE carrier SET state = ? WHERE state = ?", states)
             .map_err(failed)?;
+        // No increment has notifications. The others come back with their feeds, but an answer to an event is in none.
+        let sql = "UPDATE event_answer SET is_new = 1 WHERE NOT EXISTS (
+                     SELECT 1 FROM private_notice
+                     WHERE (sender, item) = (address, event) AND private_notice.date >= event_answer.came)";
+        tx.execute(sql, []).map_err(failed)?;
         tx.commit().map_err(failed)
     }
 }
