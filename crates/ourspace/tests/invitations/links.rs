@@ -336,8 +336,13 @@ mod slow {
         for node in [&bea, &cy] {
             open(node, "accept", &new["url"]);
             until("the request", || {
-                links(&ada)[0]["requests"][0]["account"] == node.account
+                links(&ada)
+                    .iter()
+                    .any(|link| link["requests"][0]["account"] == node.account)
             });
+            let page = crate::served::Guest::enter(&ada.app).page("/invite");
+            let form = format!(r#"name="account" value="{}""#, node.account);
+            assert!(page.contains(&form) && !page.contains("sent you a friend request"));
             // Chat starts at once, but friends-only posts wait for the confirmation.
             send(node, &ada.account, "Hello");
             until("the message", || {
@@ -358,9 +363,7 @@ mod slow {
 
         let desktop = second_device(&ada);
         until("the link on another device", || {
-            links(&desktop)
-                .first()
-                .is_some_and(|link| link["used"] == 2)
+            links(&desktop).iter().any(|link| link["used"] == 2)
         });
         desktop
             .shell
@@ -371,7 +374,9 @@ mod slow {
             &["invite", "accept", text(&new["url"])],
             "revoked",
         );
-        until("the revocation", || links(&ada).is_empty());
+        until("the revocation", || {
+            links(&ada).iter().all(|link| link["id"] != new["id"])
+        });
     }
 
     #[test]

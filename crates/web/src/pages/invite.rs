@@ -219,6 +219,10 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
             };
             let mut links = node.invitations().list(group)?;
             links.retain(|link| link.group == group);
+            // A link's applicant has sent a friend request too.
+            let mut requests = view.friend_requests()?;
+            let applicants = || links.iter().flat_map(|link| &link.requests);
+            requests.retain(|person| applicants().all(|one| one.account != person.account));
             let hosts = node.hosts().status()?.hosts;
             let responds = |host: &HostView| host.state != HostState::Unreachable;
             let places = node.invitations().known_places()?;
@@ -227,7 +231,7 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
                 shown: new?.map(show).transpose()?,
                 url: snapshot.web_links(request.own())?.invite(&invite.link),
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
-                requests: view.friend_requests()?,
+                requests,
                 scope: explain.invite(&invite),
                 no_relay: report.suggests_tor().then(|| explain.reach(&report).text),
                 shell,
