@@ -395,7 +395,10 @@ fn follower_with_retained_version_rolls_back_without_fetch() {
         pull(&served(&device.home), &ben.home, account).unwrap();
     }
     assert_eq!(shown(&ben).len(), 199);
-    revoke(&phone, device(&lost), NOW + 10);
+    // The grant of another device would be a new item in the feed.
+    let mut plan = devices::draft_revocation(&phone.home, device(&lost), NOW + 10).unwrap();
+    plan.grants.truncate(1);
+    sign(&phone, &plan, NOW + 10);
     tell(&phone.home, &ben.home, account);
     let nothing = std::collections::HashMap::<ourspace_protocol::dag::Cid, Vec<u8>>::new();
     let came = pull(&nothing, &ben.home, account).unwrap();

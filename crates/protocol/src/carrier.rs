@@ -21,6 +21,8 @@ pub const REQUEST: ItemId = ItemId(*b"friend-req");
 
 /// The payload type of a website's CSS and chosen replies, which are not encrypted (spec 15.8).
 pub const WEBSITE_TYPE: u8 = 12;
+/// The payload type of a remaining device's grant after a revocation (spec 2.9).
+pub const GRANT_TYPE: u8 = 13;
 
 /// The names in `more` that hold the payload, in order.
 const PARTS: [&str; 14] = [

@@ -15,6 +15,7 @@ mod pending;
 pub mod phrases;
 pub(crate) mod problems;
 pub mod retire;
+pub mod returning;
 mod setup_state;
 mod view;
 mod warnings;

@@ -168,7 +168,9 @@ pub(super) fn earlier_devices(
     now: Millis,
 ) -> Result<Vec<Account>, IdentityError> {
     Ok(match origin(home)? {
-        Some(Origin::Here) => OwnDevices::load(private, home.account()?)?.silent(private, now)?,
+        Some(Origin::Here) => {
+            OwnDevices::load(private, home.account()?)?.questionable(private, now)?
+        }
         _ => Vec::new(),
     })
 }
@@ -245,12 +247,18 @@ fn of_saved_data(
     ]))
 }
 
+/// Whether the account had a successor before this device showed one.
+pub(crate) fn has_void_successor(private: Private<'_>, grant: &Grant) -> Result<bool, StoreError> {
+    let pinned = private.commitment(grant.account)?;
+    Ok(grant.successor_hash != [0; 32]
+        && pinned.is_some_and(|one| one.hash != grant.successor_hash)
+        || device_trust::returning(private)?.is_some_and(|one| one.has_void_successor))
+}
+
 fn of_moves(reader: &Reader<'_>, grant: &Grant) -> Result<Vec<AccountProblem>, IdentityError> {
     let private = reader.private()?;
     let own = grant.account;
-    let pinned = private.commitment(own)?;
-    let has_earlier = grant.successor_hash != [0; 32]
-        && pinned.is_some_and(|one| one.hash != grant.successor_hash);
+    let has_earlier = has_void_successor(private, grant)?;
     let has_moved = successors::get(private, own)?.is_some_and(|one| one.is_suspended());
     Ok(applying([
         (AccountProblem::EarlierSuccessor, has_earlier),

@@ -142,9 +142,8 @@ fn with_details(
             left(grant.expires_at.saturating_sub(now))
         )],
         AccountProblem::Revoked => vec![format!(
-            "a device on this account was revoked. If it was not this one, resume publishing with \
-             the confirmation code shown for this device during the revocation (`ourspace device \
-             join --answer ANSWER`); otherwise {way}. Posts that exist only on this device stay \
+            "a device on this account was revoked. If it was not this one, publishing resumes once \
+             your node has synced; otherwise {way}. Posts that exist only on this device stay \
              here, and while there are any, it does not sync from your other devices"
         )],
         AccountProblem::StaleFriends => vec![format!(

@@ -54,6 +54,8 @@ pub struct Composer<'n> {
     /// The community that it is for, instead of the feed.
     community: Option<GroupId>,
     is_encrypted: bool,
+    /// Whether it is for the default audience, which this device does not know yet.
+    is_for_default: bool,
     attacher: Attacher<'n>,
     /// The networks to cross-post to.
     also: Vec<Network>,
@@ -137,7 +139,10 @@ impl Node {
     ) -> Result<Composer<'_>, FriendError> {
         let relation = self.route(audience, relation).map_err(PublishError::from)?;
         let reader = self.home().store().read()?;
+        let is_named = audience.is_some();
         let audience = audience_or_default(reader.private()?, audience, &relation)?;
+        let is_for_default =
+            !is_named && audience.is_some() && default_audience::is_awaited(reader.private()?)?;
         if let Relation::Reply(Target::Item(account, id)) = relation
             && !reply_policy::allows(&reader, (account, id), self.account())?
         {
@@ -163,6 +168,7 @@ impl Node {
             readers,
             community,
             is_encrypted,
+            is_for_default,
             attacher,
             also: Vec::new(),
             copying: CopyOptions::default(),
@@ -385,6 +391,7 @@ impl<'n> Composer<'n> {
                 draft,
                 readers: self.readers,
                 keys,
+                is_for_default: self.is_for_default,
             };
             return node
                 .gate()

@@ -1,6 +1,7 @@
 //! What waits to be sent: the queues of a restored data directory, and the actions at the gate.
 
 use ourspace_protocol::{
+    account::Account,
     feed::model::{Item, ItemId},
     time::{Millis, rfc3339},
     tox::Peer,
@@ -18,10 +19,10 @@ use crate::{
     foreign::connection::Connection,
     handle::HeldItems,
     home::held::{Scope, release_payment},
-    identity::{IdentityError, restore_guard},
+    identity::{IdentityError, device_trust::OwnDevices, restore_guard},
     messages::{changes, groups::Group, view},
     payments::ledger,
-    people::friends::posts::Readers,
+    people::friends::{default_audience, posts::Readers},
     publishing::{
         compose::{self, Relation},
         polls,
@@ -34,6 +35,10 @@ const FOR_FRIENDS: &str = "this device has yet to hear from your mirror or anoth
     where you may have removed a friend";
 const FOR_DEVICE: &str = "this device has yet to hear from your mirror, another of your devices or a follower, \
     who may have posts and changes from the revoked one";
+const FOR_DEFAULT: &str = "this device has yet to learn your default audience from a follower or your mirror; \
+    you can also set it with `ourspace settings --audience`";
+const FOR_EARLIER_DEVICE: &str = "an earlier device of yours, which could read it, has yet to be revoked or approved; \
+    see `ourspace device list`";
 const FOR_COMMUNITY: &str = "this device has yet to hear from a mirror or a member that keeps the community, \
     where someone may have joined or been banned";
 
@@ -77,6 +82,20 @@ pub struct HeldItem {
 
 ourspace_store::redacted_debug!(HeldItem);
 
+impl HeldItem {
+    /// Whether it waits until this device knows the default audience.
+    #[must_use]
+    pub fn awaits_default(&self) -> bool {
+        self.waiting == Some(FOR_DEFAULT)
+    }
+
+    /// Whether it waits until an earlier device is revoked or approved.
+    #[must_use]
+    pub fn awaits_earlier_device(&self) -> bool {
+        self.waiting == Some(FOR_EARLIER_DEVICE)
+    }
+}
+
 /// A review failed, and changed nothing.
 #[derive(Debug, thiserror::Error)]
 pub enum HeldError {
@@ -107,7 +126,7 @@ impl HeldItems<'_> {
         let all = held::all(reader.private()?)?;
         let mut items = Vec::new();
         for one in waiting::all(reader.private()?)? {
-            items.push(describe_queued(&reader, &one)?);
+            items.push(describe_queued(&reader, self.0.account(), &one)?);
         }
         for one in &all {
             items.push(describe(&reader, one)?);
@@ -122,7 +141,9 @@ impl HeldItems<'_> {
     pub fn get(self, id: ItemId) -> Result<Option<HeldItem>, HeldError> {
         let reader = self.0.home().store().read()?;
         let one = waiting::get(reader.private()?, id)?;
-        Ok(one.map(|one| describe_queued(&reader, &one)).transpose()?)
+        Ok(one
+            .map(|one| describe_queued(&reader, self.0.account(), &one))
+            .transpose()?)
     }
 
     /// A post that waits at the gate, without its files.
@@ -218,7 +239,11 @@ fn id_of(one: &Held) -> String {
     }
 }
 
-pub(super) fn describe_queued(reader: &Reader<'_>, one: &Queued) -> Result<HeldItem, ReadError> {
+pub(super) fn describe_queued(
+    reader: &Reader<'_>,
+    own: Account,
+    one: &Queued,
+) -> Result<HeldItem, ReadError> {
     let private = reader.private()?;
     let name = |account| {
         let name = read::name(reader, account)?;
@@ -275,6 +300,12 @@ pub(super) fn describe_queued(reader: &Reader<'_>, one: &Queued) -> Result<HeldI
         }
         (Scope::Friends, Action::RevokeDevice(_)) => (String::new(), FOR_DEVICE, None),
         (Scope::Friends, _) => ("friends".to_owned(), FOR_FRIENDS, None),
+    };
+    let has_lost_device = !OwnDevices::load(private, own)?.presumed_lost.is_empty();
+    let why = match () {
+        () if one.action.is_for_default() && default_audience::is_awaited(private)? => FOR_DEFAULT,
+        () if !one.action.shuts_out() && has_lost_device => FOR_EARLIER_DEVICE,
+        () => why,
     };
     Ok(HeldItem {
         id: one.id.to_string(),

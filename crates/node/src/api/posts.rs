@@ -66,6 +66,7 @@ impl Node {
             self.home(),
             now,
             draft,
+            None,
             media,
             |writer, item| {
                 let queue = |network: &Network| {

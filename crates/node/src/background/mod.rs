@@ -17,6 +17,7 @@ mod listed_mirror;
 mod names;
 mod own_feed;
 mod payments;
+mod returning;
 mod waiting;
 mod website;
 
@@ -81,7 +82,11 @@ impl Node {
                     tokio::join!(self.watch_own_feed(), self.watch_friends(events.hear()));
                 }
                 BackgroundCheck::Account => {
-                    tokio::join!(self.watch_account(), self.watch_events());
+                    tokio::join!(
+                        self.watch_account(),
+                        self.watch_return(),
+                        self.watch_events()
+                    );
                 }
                 BackgroundCheck::Hosts => {
                     tokio::join!(

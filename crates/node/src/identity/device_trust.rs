@@ -4,6 +4,7 @@
 //! it no messages until the user approves it or [`DELAY`] passes without an objection.
 
 mod own_devices;
+mod return_state;
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,11 @@ use ourspace_store::{Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::own_devices::OwnDevices;
+pub use self::return_state::{EarlierDevices, Return};
+pub(crate) use self::{
+    own_devices::OwnDevices,
+    return_state::{returning, update_return},
+};
 use crate::identity::alerts;
 
 const SETTING: &str = "devices.trust";
@@ -65,6 +70,8 @@ struct Trust {
     /// Whether this device has ever used a mirror, so that having none is the user's choice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_had_mirror: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    returning: Option<Return>,
 }
 
 impl Trust {
@@ -76,6 +83,7 @@ impl Trust {
             met: None,
             leaving: Vec::new(),
             has_had_mirror: false,
+            returning: None,
         }
     }
 

@@ -16,6 +16,7 @@ pub(crate) mod alerts;
 pub(crate) mod device_trust;
 pub(crate) mod forks;
 pub(crate) mod late_work;
+pub(crate) mod new_grants;
 pub mod orphaned_posts;
 pub(crate) mod provenance;
 pub mod recover;

@@ -308,6 +308,16 @@ impl<'h> Attacher<'h> {
         Ok(attachment)
     }
 
+    /// Adds a file that another attacher has prepared.
+    pub(crate) fn copy(
+        &mut self,
+        mut input: impl Read,
+        file: &FeedFile,
+    ) -> Result<FeedFile, AttachError> {
+        let extension = file.path.rsplit('.').next().unwrap_or_default();
+        self.keep(&mut input, &file.mime, extension, file.pixels)
+    }
+
     fn keep(
         &mut self,
         input: &mut dyn Read,

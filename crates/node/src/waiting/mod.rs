@@ -67,9 +67,12 @@ pub(crate) struct DeviceRevocation {
     /// The new grants of the devices that stay.
     pub(crate) grants: Vec<Blob>,
     pub(crate) vault: Option<vault::Secret>,
-    /// The memberships that stay confirmed, each with its version: those of a restored backup.
-    pub(crate) friends: BTreeSet<(Account, AudienceId, Millis)>,
+    /// The memberships that stay confirmed: those that a restore or a return by phrase has brought back.
+    pub(crate) friends: Memberships,
 }
+
+/// Memberships, each with its version.
+pub(crate) type Memberships = BTreeSet<(Account, AudienceId, Millis)>;
 
 /// A post, reply, like or vote, ready to be encrypted.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -80,6 +83,9 @@ pub(crate) struct Post {
     pub(crate) readers: Option<Readers>,
     /// The keys of its files, which are stored as ciphertext while it waits.
     pub(crate) keys: FileKeys,
+    /// Whether it is for the default audience, which this device did not know yet. It is public if that is.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_for_default: bool,
 }
 
 impl Post {
@@ -111,6 +117,10 @@ impl Action {
 
     pub(crate) fn revokes_device(&self) -> bool {
         matches!(self, Self::RevokeDevice(_))
+    }
+
+    pub(crate) fn is_for_default(&self) -> bool {
+        matches!(self, Self::Post(post) if post.is_for_default)
     }
 
     /// Whether the node has queued it by itself, and would do so again.

@@ -7,6 +7,7 @@ use ourspace_daemon::control;
 use ourspace_node::account::{
     access::{AccessError, Channel},
     encryption::{self, KeyringError},
+    returning,
 };
 use ourspace_wallet::{KeystoreError, Mnemonic};
 
@@ -77,6 +78,25 @@ pub(crate) fn unlock(
         ))),
         false => Ok(()),
     }
+}
+
+/// Gives the node the account key while a return by phrase needs it. Without the key, the app asks the user.
+pub(crate) fn unlock_for_return(context: &Context) -> Result<(), Failure> {
+    if !returning::needs_key(&context.home, context.now()?) {
+        return Ok(());
+    }
+    let question = "Account password, to finish setting up this device (Enter to skip): ";
+    match PasswordArgs::default().existing(context, question) {
+        Ok(secret) if !secret.is_empty() => {
+            if let Err(error) = returning::unlock(&context.home, &secret) {
+                context
+                    .output
+                    .say(format!("the account key stays locked: {error}"));
+            }
+        }
+        _ => {}
+    }
+    Ok(())
 }
 
 /// The `--password-file` of whichever subcommand has one.

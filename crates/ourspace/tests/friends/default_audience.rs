@@ -67,6 +67,8 @@ fn the_default_audience_reaches_the_other_devices() {
     let laptop = second_device(&desktop);
     desktop.shell.run(&["settings", "--audience=Friends"]).ok();
     until("the default", || default_of(&laptop) == "friends");
+    let offline = desktop.shell.link_device();
+    assert_eq!(offline.json(&["settings"])["audience"], "friends");
     Guest::enter(&laptop.app).upload("/settings", &[("audience", b"public")]);
     until("the change", || default_of(&desktop) == "public");
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::copies::copy;
 use crate::{
     chain::{list, text},
-    communities::sources::waits,
+    communities::sources::{held, waits},
     friends::sources::knows_other_device,
     messages::{chats, direct::without_tox},
     mirrors::{
@@ -202,7 +202,9 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
     assert_eq!(alone.may_post(), may_post);
     alone.app.send("/held", &[("action", "resume")]);
     alone.shows(None);
-    assert_eq!(alone.may_post(), [true; 2]);
+    // Posts for friends stay behind the revocation of the replaced device.
+    let revokes = matches!(way, Way::RestoreWithKey | Way::RestoreFromMirror);
+    assert_eq!(alone.may_post(), [true, !revokes]);
     assert_eq!(alone.has("stale_friends"), pause.is_some());
 
     // After a peer.
@@ -214,6 +216,9 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
     until("the newer post, and the end of the pause", || {
         reads(&joined.node, &joined.node.account, "Newer")
             && joined.node.shell.json(&["held"])["paused"] == false
+    });
+    until("the revocation", || {
+        !held(&joined.node).contains(&"device".to_owned())
     });
     joined.shows(None);
     assert_eq!(joined.may_post(), [true; 2]);

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The entry of a device in another one's list.
-fn listed(node: &Node, other: &Shell) -> Value {
+pub(super) fn listed(node: &Node, other: &Shell) -> Value {
     let all = node.shell.json(&["device", "list"]);
     let address = device(other);
     let found = list(&all).iter().find(|one| one["device"] == address);
@@ -71,10 +71,11 @@ fn a_revocation_waits_for_a_source_and_then_keeps_what_the_lost_device_did() {
     laptop.start();
     until("the revocation", || held(&laptop).is_empty());
     assert_eq!(listed(&laptop, &lost.shell)["state"], "revoked");
-    let answer = listed(&laptop, &spare)["answer"].take();
-    spare
-        .run(&["device", "join", "--answer", text(&answer)])
-        .ok();
+    // A remaining device needs nothing from the user, and keeps what it has written meanwhile.
+    spare.run(&["post", "From the spare"]).ok();
+    let spare = beside(spare, &mirror);
+    until("its post", || reads(&laptop, ada, "From the spare"));
+    catches_up(&laptop, &spare, "And on");
     until("the post that has waited", || reads(&bea, ada, "Waited"));
     for node in [&laptop, &bea] {
         assert!(reads(node, ada, "From the phone") && !reads(node, ada, "Regret"));
@@ -211,33 +212,6 @@ fn a_restore_revokes_the_device_that_it_replaces_unless_the_user_has_it() {
     assert!(conversation(&lost, &bea.account, "text").is_empty());
 }
 
-#[test]
-fn a_return_by_phrase_asks_about_the_earlier_device() {
-    let (words, shell) = Phrases::create();
-    let mut old = without_tox(shell);
-    let follower = owner::node();
-    old.post(&["Before"]);
-    follower.follow(&old.account, &old);
-    follower.wait_for_feed(&old);
-    old.kill();
-    let new = without_tox(words.restore().1);
-    // It cannot know the account's default audience yet.
-    let is_for_friends = || {
-        Guest::enter(&new.app)
-            .page("/")
-            .contains(r#"value="friends" selected"#)
-    };
-    assert!(is_for_friends());
-    new.dial(&follower);
-    until("the default", || !is_for_friends());
-    until("the question", || has_banner(&new, "Do you still have it?"));
-    assert_eq!(listed(&new, &old.shell)["may_be_lost"], true);
-    new.shell
-        .run(&["device", "approve", &device(&old.shell)])
-        .ok();
-    assert!(!has_banner(&new, "Do you still have it?"));
-}
-
 /// An account whose owner is off, and a follower who has the owner's post and a thief's.
 fn robbed() -> (Phrases, Node, Node) {
     let (phrases, shell) = Phrases::create();
@@ -254,7 +228,7 @@ fn robbed() -> (Phrases, Node, Node) {
     shell.run_with(&init, &phrases.recovery).ok();
     let thief = beside(shell, &follower);
     until("the feed", || reads(&thief, old, "Mine"));
-    thief.post(&["Send me money"]);
+    thief.post(&["--audience=public", "Send me money"]);
     follower.wait_for_feed(&thief);
     (phrases, owner, follower)
 }

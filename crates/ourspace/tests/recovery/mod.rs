@@ -1,5 +1,6 @@
 //! Backups, restores, moves, and data directories that come back.
 
+mod by_phrase;
 mod catch_up;
 mod cli_backup;
 pub(crate) mod copies;

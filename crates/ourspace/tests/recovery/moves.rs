@@ -83,7 +83,8 @@ fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages
     until("the posts", || {
         reads(&found, &found.account, "Mine") && reads(&found, &bea.account, "Theirs")
     });
-    assert!(reaches_reader(&found, &bea, "Back again"));
+    found.post(&["--audience=friends", "Back again"]);
+    until("the post", || reads(&bea, &found.account, "Back again"));
     assert!(!is_notified(&found, "new_device"));
     inherits_the_commitment(&found);
 }

@@ -238,6 +238,14 @@ impl Attachment {
             .chain(&self.poster);
         std::iter::once(&self.file).chain(rest)
     }
+
+    /// The same, to be changed.
+    pub fn files_mut(&mut self) -> impl Iterator<Item = &mut File> {
+        let rest = self.variants.iter_mut().chain(&mut self.original);
+        std::iter::once(&mut self.file)
+            .chain(rest)
+            .chain(&mut self.poster)
+    }
 }
 
 /// A deletion marker. It permanently overrides every version of the item.

@@ -17,7 +17,7 @@ use axum::{
 use ourspace_media::PICTURE_BYTES;
 use ourspace_node::{
     Home, HomeError,
-    account::{self, InitError, Unfinished, phrases},
+    account::{self, InitError, Unfinished, phrases, returning},
     api::{NodeRunner, settings::RESTORED},
     identity::recover,
     publishing::{
@@ -83,6 +83,8 @@ pub(super) struct Newcomer {
     pub(super) tor_only: bool,
     /// The statement of a successor, and the time after which the old posts are left out.
     pub(super) continues: Option<(SignedSuccession, Option<Millis>)>,
+    /// Set if the key may have had other devices.
+    pub(super) returns: Option<returning::Return>,
 }
 
 impl Newcomer {
@@ -102,6 +104,7 @@ impl Newcomer {
             picture,
             tor_only: wants_tor_only(form),
             continues: None,
+            returns: None,
         })
     }
 
@@ -234,6 +237,9 @@ impl Beginning {
             phrases::keep(&home, key, unwritten).map_err(HomeError::from)?;
         }
         account::finish(&home, &prepared, key, password, self.now())?;
+        if let Some(state) = person.returns {
+            returning::begin(&home, state)?;
+        }
         if returns || person.continues.is_some() {
             note_return(&home)?;
         }

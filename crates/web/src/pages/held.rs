@@ -31,7 +31,9 @@ impl Page {
     /// Whether something waits for a community's holders, or else for the user's other devices.
     fn waits(&self, in_community: bool) -> bool {
         (self.items(true).iter()).any(|one| {
-            one.kind != "device" && one.can_send && one.community.is_some() == in_community
+            let has_own_text =
+                one.kind == "device" || one.awaits_default() || one.awaits_earlier_device();
+            !has_own_text && one.can_send && one.community.is_some() == in_community
         })
     }
 

@@ -38,7 +38,7 @@ use super::{
     files, phone_link,
     request::{PART_HEADER, broken, go, lead},
     restore_mirror,
-    returning::Returning,
+    returning::{Returning, come_back},
     scan,
     upload::Form,
 };
@@ -195,12 +195,9 @@ async fn take_words(
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
-    let step = |beginning: &Beginning, mut form: Form| {
+    let step = |beginning: &Beginning, form: Form| {
         let (key, phrase) = account_key(&form)?;
-        let mut person = Newcomer::of(&mut form)?;
-        person.tor_only = Returning::of(&form).mode(Some(&phrase))?;
-        let made = beginning.make(&key, None, &person, form.text("password"), None);
-        made.map_err(PageError::refused)
+        come_back(beginning, form, key, Some(&phrase))
     };
     take(beginning, headers, body, "words", step).await
 }
@@ -328,12 +325,8 @@ async fn take_key(
         let (file, _) = form.files.pop().ok_or_else(no_file)?;
         let mut json = Vec::new();
         file.take(KEY_BYTES).read_to_end(&mut json)?;
-        let password = form.text("password").to_owned();
-        let key = keystore::decrypt(&json, &password)?;
-        let mut person = Newcomer::of(&mut form)?;
-        person.tor_only = Returning::of(&form).mode(None)?;
-        let made = beginning.make(&key, None, &person, &password, None);
-        made.map_err(PageError::refused)
+        let key = keystore::decrypt(&json, form.text("password"))?;
+        come_back(beginning, form, key, None)
     };
     take(beginning, headers, body, "key", step).await
 }

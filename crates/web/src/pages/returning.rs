@@ -1,9 +1,16 @@
 //! What the forms for an existing account ask besides its key: its mode, and about its old device.
 
-use ourspace_node::recovery::backup::OldDevice;
-use ourspace_wallet::Mnemonic;
+use ourspace_node::{
+    account::returning::{self, EarlierDevices, Return},
+    recovery::backup::OldDevice,
+};
+use ourspace_wallet::{Mnemonic, SecretKey};
 
-use super::{beginning::wants_tor_only, error::PageError, upload::Form};
+use super::{
+    beginning::{Beginning, Newcomer, wants_tor_only},
+    error::PageError,
+    upload::Form,
+};
 
 /// The answers of such a form, which it keeps when it is shown again.
 #[derive(Clone, Copy, Debug, Default)]
@@ -46,4 +53,28 @@ impl Returning {
             false => OldDevice::Lost,
         }
     }
+}
+
+/// Sets this device up from the account key alone.
+pub(super) fn come_back(
+    beginning: &Beginning,
+    mut form: Form,
+    key: SecretKey,
+    phrase: Option<&Mnemonic>,
+) -> Result<(), PageError> {
+    let answers = Returning::of(&form);
+    let earlier = match answers.has_old_device {
+        true => EarlierDevices::Kept,
+        false => EarlierDevices::Lost,
+    };
+    let mut person = Newcomer::of(&mut form)?;
+    person.tor_only = answers.mode(phrase)?;
+    person.returns = Some(Return::new(
+        earlier,
+        phrase.and_then(Mnemonic::is_tor_only).is_some(),
+    ));
+    let made = beginning.make(&key, None, &person, form.text("password"), None);
+    made.map_err(PageError::refused)?;
+    returning::hold(beginning.home(), key);
+    Ok(())
 }

@@ -15,6 +15,7 @@ use ourspace_node::{
     account::{
         access::Channel,
         encryption::{self, KeyringError},
+        returning,
     },
     home::running,
 };
@@ -112,7 +113,13 @@ async fn unlock(
             &sent.password,
             Channel::Loopback,
             locked.now(),
-        )
+        )?;
+        if returning::needs_key(locked.home(), locked.now())
+            && let Err(error) = returning::unlock(locked.home(), &sent.password)
+        {
+            tracing::debug!(%error, "the account key stays locked");
+        }
+        Ok(())
     };
     match spawn_blocking(attempt).await {
         Ok(Ok(())) => {

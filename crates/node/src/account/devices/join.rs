@@ -13,12 +13,18 @@ use crate::{
     account::{self, InitError, JOINING, Leftover, Origin, device_key, forget, put_origin},
     home::{Home, HomeError, put_account},
     identity::device_trust,
+    people::friends::{DefaultAudience, default_audience},
     sync::tor,
 };
 
-/// Starts the confirmation codes of a Tor-only home, so that its account's new devices are Tor-only
-/// too. No part of such a code is a valid ordinary one.
-const TOR_ONLY_PREFIX: &str = "ourspace-grant:tor:";
+/// The starts of the confirmation codes that pass on what a new device must know before its first sync: whether the
+/// account is Tor-only, and whether it writes for friends. No part of such a code is a valid ordinary one.
+const PREFIXES: [(Settings, &str); 3] = [
+    ((true, true), "ourspace-grant:tor-friends:"),
+    ((true, false), "ourspace-grant:tor:"),
+    ((false, true), "ourspace-grant:friends:"),
+];
+type Settings = (bool, bool);
 /// Longer text is left for [`decode_answer`] to refuse.
 const CODE_BYTES: usize = 16 * 1024;
 
@@ -28,20 +34,22 @@ const CODE_BYTES: usize = 16 * 1024;
 /// [`DevicesError`] of the store.
 pub fn confirmation_code(home: &Home, grant: &SignedGrant) -> Result<String, DevicesError> {
     let code = encode_answer(grant);
-    Ok(match home.is_tor_only()? {
-        true => code.replacen(ANSWER_PREFIX, TOR_ONLY_PREFIX, 1),
-        false => code,
+    let audience = default_audience::get(home.store().read()?.private()?)?;
+    let settings = (home.is_tor_only()?, audience == DefaultAudience::Friends);
+    Ok(match PREFIXES.iter().find(|(of, _)| *of == settings) {
+        Some((_, prefix)) => code.replacen(ANSWER_PREFIX, prefix, 1),
+        None => code,
     })
 }
 
-/// The ordinary form of a Tor-only home's confirmation code, if it is one.
-fn of_tor_only(answer: &str) -> Option<String> {
+/// The ordinary form of a confirmation code with settings, if it has any.
+fn with_settings(answer: &str) -> Option<(String, Settings)> {
     let answer = Some(answer).filter(|answer| answer.len() <= CODE_BYTES)?;
     let joined: String = answer.split_whitespace().collect();
-    let (prefix, rest) = joined.split_at_checked(TOR_ONLY_PREFIX.len())?;
-    prefix
-        .eq_ignore_ascii_case(TOR_ONLY_PREFIX)
-        .then(|| format!("{ANSWER_PREFIX}{rest}"))
+    PREFIXES.into_iter().find_map(|(settings, wanted)| {
+        let (prefix, rest) = joined.split_at_checked(wanted.len())?;
+        (prefix.eq_ignore_ascii_case(wanted)).then(|| (format!("{ANSWER_PREFIX}{rest}"), settings))
+    })
 }
 
 /// The result of accepting a confirmation code.
@@ -112,10 +120,9 @@ pub(crate) fn join_with(
     also: impl FnOnce(&Writer<'_>) -> Result<(), StoreError>,
 ) -> Result<Joined, DevicesError> {
     let device = device::load(&home.device_path()).map_err(InitError::from)?;
-    let ordinary = of_tor_only(answer);
-    let answer = ordinary.as_deref().unwrap_or(answer);
-    let tor_only = ordinary.is_some();
-    let grant = decode_answer(answer, &device.address())?;
+    let (answer, (tor_only, for_friends)) =
+        with_settings(answer).unwrap_or_else(|| (answer.to_owned(), (false, false)));
+    let grant = decode_answer(&answer, &device.address())?;
     let granted = grant.get().grant.clone();
     let (expected, new) = match home.account() {
         Ok(account) => (Some(account), false),
@@ -150,6 +157,9 @@ pub(crate) fn join_with(
         }
         if new && tor_only {
             tor::put_only(writer)?;
+        }
+        if new && for_friends {
+            default_audience::set(writer, DefaultAudience::Friends)?;
         }
         if outdated {
             // The grant arrived before the feed of its epoch.

@@ -29,7 +29,7 @@ use crate::{
     home::{Home, HomeError},
     identity::{
         Identity, IdentityError, device_key_of,
-        device_trust::{self, OwnDevices},
+        device_trust::{self, OwnDevices, Return},
         vault,
     },
     publishing::publish::PublishError,
@@ -39,7 +39,10 @@ pub use crate::identity::device_trust::DeviceApproval;
 pub(crate) use join::join_with;
 pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
 pub use revoke::{Revocation, draft_revocation, may_revoke, revoke};
-pub(crate) use revoke::{apply as apply_revocation, prepare as prepare_revocation, sign_record};
+pub(crate) use revoke::{
+    apply as apply_revocation, confirmed_memberships, prepare as prepare_revocation,
+    prepare_replacement, sign_record,
+};
 
 /// A device operation failed. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
@@ -195,8 +198,8 @@ pub struct DeviceView {
     pub may_be_lost: bool,
     /// Whether its revocation waits for a source.
     pub revoking: bool,
-    /// The confirmation code that it needs after another device's revocation, until it has used that.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The confirmation code of the grant that it got with another device's revocation, until it has used that.
+    #[serde(skip)]
     pub answer: Option<String>,
 }
 
@@ -384,6 +387,12 @@ pub fn grant(
                 approved: true,
             },
         )?;
+        device_trust::update_return(writer, |state| {
+            state.map(|state| Return {
+                has_void_successor: false,
+                ..state
+            })
+        })?;
         if let Consent::Key(key) = consent {
             vault::unlock(writer, key, epoch)?;
         }

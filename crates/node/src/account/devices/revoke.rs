@@ -19,7 +19,10 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, Verified, verify, verify_grant},
 };
 use ourspace_store::StoreError;
-use ourspace_wallet::elsewhere::{self, ElsewhereError};
+use ourspace_wallet::{
+    SecretKey,
+    elsewhere::{self, ElsewhereError},
+};
 
 use super::{Consent, DeviceState, DevicesError, state};
 use crate::{
@@ -28,13 +31,14 @@ use crate::{
     identity::{
         Identity,
         device_trust::{self, DeviceApproval, OwnDevices},
-        vault,
+        new_grants, vault,
     },
+    people::friends::roster::Roster,
     publishing::{
         clearance::{Clearance, Heard},
         publish::{When, publish_as},
     },
-    waiting::{self, DeviceRevocation},
+    waiting::{self, DeviceRevocation, Memberships},
 };
 
 /// Setting key for a pending revocation: the device, and the hex-encoded record with an all-zero
@@ -46,7 +50,7 @@ const REVOCATION: &str = "node.revocation";
 pub struct Revocation {
     /// The device to revoke.
     pub device: Account,
-    /// The other devices that it ends, whose earlier revocation is still waiting.
+    /// The other devices that it ends, such as those whose earlier revocation is still waiting.
     leaving: Vec<Account>,
     /// The record of the next epoch, with the feed to keep.
     pub record: Record,
@@ -61,7 +65,7 @@ pub fn draft_revocation(
     device: Account,
     now: Millis,
 ) -> Result<Revocation, DevicesError> {
-    let draft = draft(home, device, now)?;
+    let draft = draft(home, device, &[], now)?;
     if let Some(waiting) = stored_draft(home, device)?
         && waiting.record.epoch == draft.record.epoch
         && waiting.record.root == draft.record.root
@@ -95,10 +99,15 @@ pub fn draft_revocation(
 /// # Errors
 /// As [`draft_revocation`].
 pub fn may_revoke(home: &Home, device: Account, now: Millis) -> Result<(), DevicesError> {
-    draft(home, device, now).map(drop)
+    draft(home, device, &[], now).map(drop)
 }
 
-fn draft(home: &Home, device: Account, now: Millis) -> Result<Revocation, DevicesError> {
+fn draft(
+    home: &Home,
+    device: Account,
+    more: &[Account],
+    now: Millis,
+) -> Result<Revocation, DevicesError> {
     let identity = Identity::load(home)?;
     let account = identity.account;
     let this = identity.device.address();
@@ -138,19 +147,20 @@ fn draft(home: &Home, device: Account, now: Millis) -> Result<Revocation, Device
     };
     let successor = account::commitment(&reader, account)?;
     let own = OwnDevices::load(reader.private()?, account)?;
+    let leaving = [own.leaving(), more].concat();
     let again = |device| draft_grant(account, device, successor, epoch + 1, timestamp);
     let staying = granted.by_ref().filter(|grant| {
         let others = grant.device != this && grant.device != device;
         others
             && state(grant, epoch, now) == DeviceState::Valid
             && own.approval(grant.device) != DeviceApproval::Denied
-            && !own.leaving().contains(&grant.device)
+            && !leaving.contains(&grant.device)
     });
     let staying = staying.map(|grant| again(grant.device));
     let grants = std::iter::once(again(this)).chain(staying).collect();
     Ok(Revocation {
         device,
-        leaving: own.leaving().to_vec(),
+        leaving,
         record,
         grants,
     })
@@ -212,7 +222,7 @@ pub(crate) fn prepare(
     consent: Consent<'_>,
     now: Millis,
 ) -> Result<(Revocation, DeviceRevocation), DevicesError> {
-    let current = draft(home, device, now)?;
+    let current = draft(home, device, &[], now)?;
     let revocation = match consent {
         Consent::Key(_) => current,
         Consent::Signatures(_) => {
@@ -221,6 +231,31 @@ pub(crate) fn prepare(
     };
     let signed = sign(&revocation, consent, now)?;
     Ok((revocation, signed))
+}
+
+/// Signs the revocation of the devices that this one replaces. The `friends` stay confirmed.
+pub(crate) fn prepare_replacement(
+    home: &Home,
+    lost: &[Account],
+    friends: Memberships,
+    key: &SecretKey,
+    now: Millis,
+) -> Result<DeviceRevocation, DevicesError> {
+    let (device, more) = lost.split_first().ok_or(DevicesError::NothingPending)?;
+    let signed = sign(&draft(home, *device, more, now)?, Consent::Key(key), now)?;
+    Ok(DeviceRevocation { friends, ..signed })
+}
+
+/// The memberships that this device trusts.
+pub(crate) fn confirmed_memberships(home: &Home, own: Account) -> Result<Memberships, StoreError> {
+    let reader = home.store().read()?;
+    let roster = Roster::load(reader.private()?, own)?;
+    let all = roster.accounts().into_keys();
+    let all = all.flat_map(|account| roster.memberships_of(account));
+    let confirmed = all.filter(|one| roster.is_confirmed(one));
+    Ok(confirmed
+        .map(|one| (one.account, one.audience, one.changed))
+        .collect())
 }
 
 /// The record and this device's new grant must be signed; other devices can be renewed later.
@@ -315,14 +350,22 @@ pub(crate) fn apply(
         // The local feed is the one that the revocation preserves.
         writer.feed_is_current(own)?;
         transitions::revoked(writer)?;
-        if writer.root(own)?.map(|root| root.cid) != Some(record.record().root) {
-            // The feed has changed since the wallet signed, so this device supersedes that version at once.
+        let others = grants.iter().filter(|one| one.get().grant.device != this);
+        let changes = Changes {
+            items: others
+                .filter_map(|one| new_grants::carrier(one.get(), now))
+                .collect(),
+            ..Changes::default()
+        };
+        let has_changed = writer.root(own)?.map(|root| root.cid) != Some(record.record().root);
+        if has_changed || !changes.is_empty() {
+            // This is no longer the feed that the wallet signed, so this device supersedes that version at once.
             let includes = &[record.digest()];
             let when = When {
                 includes,
                 ..When::at(now)
             };
-            publish_as(writer, &identity, when, None, |_| Ok(Changes::default()))?;
+            publish_as(writer, &identity, when, None, |_| Ok(changes))?;
         }
         writer.put_outgoing(&record, None)?;
         if let Some(secret) = &signed.vault {

@@ -90,7 +90,7 @@ impl Composer<'_> {
             .composer(Some("public"), Relation::Post, self.node.now())?;
         reply.relation = relation;
         (reply.readers, reply.community) = (self.readers, self.community);
-        reply.is_encrypted = self.is_encrypted;
+        (reply.is_encrypted, reply.is_for_default) = (self.is_encrypted, self.is_for_default);
         reply.also.clone_from(&self.also);
         reply.copying.clone_from(&self.copying);
         Ok(reply)

@@ -4,6 +4,7 @@
 //! `waiting`, and goes by itself later. A caller that cannot block (a command that holds the write lock, or the browser
 //! app) asks beforehand with [`Gate::ask`]. If it does not, its action merely waits.
 
+mod default_audience;
 mod intent;
 mod perform;
 mod revocation;
@@ -235,7 +236,9 @@ impl Gate<'_> {
         let is_restoring = scope == Scope::Friends && !action.shuts_out() && self.is_restoring()?;
         let heard = match is_first && !is_restoring {
             true if self.0.is_anyway => Heard::Everything,
-            true if !self.awaits_revocation(scope, &action)? => clearance.heard,
+            true if !action.is_for_default() && !self.awaits_revocation(scope, &action)? => {
+                clearance.heard
+            }
             _ => Heard::Nothing,
         };
         match self.perform(action.clone(), Clearance::new(scope, heard), &mut stage) {
@@ -261,7 +264,9 @@ impl Gate<'_> {
             }
         }
         Ok(match self.queued(queued.id)? {
-            Some(one) => Sent::Waiting(Box::new(describe_queued(&home.store().read()?, &one)?)),
+            Some(one) => {
+                Sent::Waiting(Box::new(describe_queued(&home.store().read()?, own, &one)?))
+            }
             None => Sent::Done(self.posted(&queued)?),
         })
     }
@@ -282,6 +287,7 @@ impl Gate<'_> {
         for one in self.due(clearance.scope)? {
             if clearance.heard < self.needed(one.scope, &one.action)?
                 || self.awaits_revocation(one.scope, &one.action)?
+                || self.awaits_default(&one.action)?
                 || one.scope == Scope::Friends && !one.action.shuts_out() && self.is_restoring()?
             {
                 break;

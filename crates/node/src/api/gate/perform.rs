@@ -84,11 +84,15 @@ impl Gate<'_> {
         stage: &mut Option<Stage<'_>>,
     ) -> Result<Posted> {
         let node = self.0;
+        if self.is_public(&post, clearance)? {
+            return self.post_publicly(post, clearance);
+        }
         self.check_references(&post, clearance)?;
         let Post {
             draft,
             readers,
             keys,
+            ..
         } = post;
         let Some(readers) = readers else {
             return node.communities().post(draft, stage, &keys, clearance);

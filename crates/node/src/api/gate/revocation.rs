@@ -1,6 +1,7 @@
 //! A device's revocation at the gate.
 
 use ourspace_protocol::account::Account;
+use ourspace_wallet::SecretKey;
 
 use super::{Result, Sent};
 use crate::{
@@ -8,6 +9,7 @@ use crate::{
     communities::CommunityError,
     handle::{Devices, Gate},
     home::held::Scope,
+    identity::device_trust::OwnDevices,
     people::friends::{FriendError, manage, roster::Roster, session},
     publishing::{
         clearance::{Clearance, Heard},
@@ -18,7 +20,7 @@ use crate::{
 
 impl Devices<'_> {
     /// Revokes one of the user's other devices, and keeps all that it has given to a source. This device encrypts
-    /// nothing more for it, even while the revocation waits. [`devices::list`] then has the others' confirmation codes.
+    /// nothing more for it, even while the revocation waits.
     pub fn revoke(
         self,
         device: Account,
@@ -27,20 +29,39 @@ impl Devices<'_> {
         let node = self.0;
         let (revocation, signed) =
             devices::prepare_revocation(node.home(), device, consent, node.now())?;
+        Ok((revocation, self.submit(signed)?))
+    }
+
+    /// Revokes the devices that a return by phrase replaces. The friends that came back stay confirmed.
+    pub(crate) fn revoke_earlier(
+        self,
+        lost: &[Account],
+        key: &SecretKey,
+    ) -> std::result::Result<(), DevicesError> {
+        let (home, now) = (self.0.home(), self.0.now());
+        let friends = devices::confirmed_memberships(home, self.0.account())?;
+        let signed = devices::prepare_replacement(home, lost, friends, key, now)?;
+        self.submit(signed).map(drop)
+    }
+
+    fn submit(self, signed: DeviceRevocation) -> std::result::Result<Sent<()>, DevicesError> {
         let action = Action::RevokeDevice(Box::new(signed));
-        let sent = node.notified(node.gate().submit(Scope::Friends, action, None));
+        let sent = self
+            .0
+            .notified(self.0.gate().submit(Scope::Friends, action, None));
         let sent = sent.map_err(|error| PublishError::refused(error.to_string()))?;
-        Ok((revocation, sent.try_map(|_| Ok::<_, DevicesError>(()))?))
+        sent.try_map(|_| Ok(()))
     }
 }
 
 impl Gate<'_> {
-    /// Whether an action has to wait behind a device's revocation, because that device has its community's keys.
+    /// Whether an action has to wait for a device's revocation, because that device has its keys.
     pub(super) fn awaits_revocation(self, scope: Scope, action: &Action) -> Result<bool> {
-        Ok(scope != Scope::Friends
-            && !action.shuts_out()
-            && (self.due(Scope::Friends)?.iter()).any(|one| one.action.revokes_device())
-            && self.needed(scope, action)? > Heard::Nothing)
+        let devices = OwnDevices::load(self.0.home().store().read()?.private()?, self.0.account())?;
+        let is_due = !devices.presumed_lost.is_empty()
+            || scope != Scope::Friends
+                && (self.due(Scope::Friends)?.iter()).any(|one| one.action.revokes_device());
+        Ok(is_due && !action.shuts_out() && self.needed(scope, action)? > Heard::Nothing)
     }
 
     pub(super) fn revoke_device(

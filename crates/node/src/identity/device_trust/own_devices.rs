@@ -1,9 +1,9 @@
 //! What each of the user's devices may read, as of one moment.
 
-use ourspace_protocol::{account::Account, grant::Grant, time::Millis};
+use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 
-use super::{DeviceApproval, Entry, SETTING, Trust, devices, epoch};
+use super::{DeviceApproval, EarlierDevices, Entry, SETTING, Trust, devices, epoch};
 use crate::{home::catch_up::CatchUp, identity::vault};
 
 /// What each of the user's devices may read. The vault's address is the account's.
@@ -16,11 +16,21 @@ pub(crate) struct OwnDevices {
     pub(crate) has_vault: bool,
     /// The devices that a restored backup lists, which may have been revoked since.
     unsynced: Vec<Account>,
+    /// The earlier devices that a return by phrase is about to revoke.
+    pub(crate) presumed_lost: Vec<Account>,
+}
+
+/// A device from before this one, which the user has not decided about.
+struct Earlier {
+    device: Account,
+    expires: Millis,
+    /// Whether it has signed nothing since this one joined.
+    is_silent: bool,
 }
 
 impl OwnDevices {
     pub(crate) fn load(private: Private<'_>, own: Account) -> Result<Self, StoreError> {
-        Ok(Self {
+        let mut devices = Self {
             own,
             epoch: epoch(private, own)?,
             trust: private.setting(SETTING)?,
@@ -28,7 +38,24 @@ impl OwnDevices {
             unsynced: CatchUp::of(private)
                 .unverified_devices()?
                 .unwrap_or_default(),
-        })
+            presumed_lost: Vec::new(),
+        };
+        if let Some(said @ (EarlierDevices::Lost | EarlierDevices::Unknown)) = devices.said() {
+            let earlier = devices.earlier(private)?;
+            if said == EarlierDevices::Lost || earlier.iter().all(|one| one.is_silent) {
+                devices.presumed_lost = earlier.into_iter().map(|one| one.device).collect();
+            }
+        }
+        Ok(devices)
+    }
+
+    fn said(&self) -> Option<EarlierDevices> {
+        Some(self.trust.as_ref()?.returning?.earlier)
+    }
+
+    /// When this device first saw an earlier one.
+    pub(crate) fn met(&self) -> Option<Millis> {
+        self.trust.as_ref()?.met
     }
 
     pub(crate) fn entry(&self, device: Account) -> Option<&Entry> {
@@ -48,30 +75,40 @@ impl OwnDevices {
         device != self.own && self.approval(device) == DeviceApproval::Approved
     }
 
-    /// The devices from before this one that have signed nothing since, and that the user has not decided about.
-    pub(crate) fn silent(
-        &self,
-        private: Private<'_>,
-        now: Millis,
-    ) -> Result<Vec<Account>, StoreError> {
+    fn earlier(&self, private: Private<'_>) -> Result<Vec<Earlier>, StoreError> {
         let Some(joined) = self.trust.as_ref().and_then(|trust| trust.joined) else {
             return Ok(Vec::new());
         };
         let heads = private.heads(self.own)?;
-        let is_silent = |grant: &Grant| {
-            (grant.issued_at < joined && now <= grant.expires_at)
+        let grants = devices(private, self.own, self.epoch)?.into_values();
+        let undecided = grants.flatten().filter(|grant| {
+            grant.issued_at < joined
                 && !self.leaving().contains(&grant.device)
-                && self
-                    .entry(grant.device)
-                    .is_some_and(|one| one.sent.is_none())
-                && heads
+                && (self.entry(grant.device)).is_some_and(|one| one.sent.is_none())
+        });
+        Ok(Vec::from_iter(undecided.map(|grant| {
+            Earlier {
+                device: grant.device,
+                expires: grant.expires_at,
+                is_silent: heads
                     .iter()
-                    .all(|head| head.signer() != grant.device || head.record().timestamp < joined)
-        };
-        let grants = devices(private, self.own, self.epoch)?
-            .into_values()
-            .flatten();
-        Ok(grants.filter(is_silent).map(|grant| grant.device).collect())
+                    .all(|head| head.signer() != grant.device || head.record().timestamp < joined),
+            }
+        })))
+    }
+
+    /// The earlier devices to ask the user about. One that is in use may be a thief's, unless the user has said otherwise.
+    pub(crate) fn questionable(
+        &self,
+        private: Private<'_>,
+        now: Millis,
+    ) -> Result<Vec<Account>, StoreError> {
+        let mut all = self.earlier(private)?;
+        all.retain(|one| match self.said() {
+            Some(said) => said != EarlierDevices::Kept,
+            None => one.is_silent && now <= one.expires,
+        });
+        Ok(all.into_iter().map(|one| one.device).collect())
     }
 
     /// Whether a device is waiting for approval, or was denied.
@@ -86,7 +123,9 @@ impl OwnDevices {
     }
 
     fn may_be_revoked(&self, device: Account) -> bool {
-        self.unsynced.contains(&device) || self.leaving().contains(&device)
+        [&self.unsynced[..], &self.presumed_lost, self.leaving()]
+            .iter()
+            .any(|all| all.contains(&device))
     }
 
     /// Whether it gets messages, and the shares that the user guards.

@@ -55,10 +55,18 @@ fn stored(private: Private<'_>) -> Result<Option<DefaultAudience>, StoreError> {
 
 /// The audience in effect. An account in the browser app has come by invitation, even if none is stored.
 pub(crate) fn get(private: Private<'_>) -> Result<DefaultAudience, StoreError> {
-    Ok(stored(private)?.unwrap_or(match IN_BROWSER {
-        true => DefaultAudience::Friends,
-        false => DefaultAudience::Public,
-    }))
+    Ok(
+        stored(private)?.unwrap_or(match IN_BROWSER || is_awaited(private)? {
+            true => DefaultAudience::Friends,
+            false => DefaultAudience::Public,
+        }),
+    )
+}
+
+/// Whether this device has come back by phrase, and has yet to read the account's default.
+pub(crate) fn is_awaited(private: Private<'_>) -> Result<bool, StoreError> {
+    let awaits = device_trust::returning(private)?.is_some_and(|one| one.awaits_default);
+    Ok(!IN_BROWSER && awaits && stored(private)?.is_none())
 }
 
 /// Whether this device has joined an older account, and has no record of its other devices yet.

@@ -17,7 +17,7 @@ use ourspace_e2ee::{
 };
 use ourspace_protocol::{
     account::Account,
-    carrier::{Carrier, REQUEST},
+    carrier::{self, Carrier, REQUEST},
     feed::model::Item,
     time::Millis,
     tox::Peer,
@@ -153,7 +153,10 @@ impl<'a> Receiver<'a> {
                 return self.vault(&payload);
             }
             None if id == vault::carrier_id()
-                || payload.first() == Some(&ourspace_protocol::carrier::WEBSITE_TYPE) => {}
+                || matches!(
+                    payload.first(),
+                    Some(&(carrier::WEBSITE_TYPE | carrier::GRANT_TYPE))
+                ) => {}
             None => return Ok(Ok(CarrierState::Locked)),
         }
         Ok(Ok(CarrierState::Done))

@@ -50,14 +50,16 @@ pub fn post(
     stage: Option<Stage<'_>>,
 ) -> Result<Posted, PublishError> {
     draft.text = Syntax::Typed.prepare(&draft.text);
-    post_then(home, now, draft, stage, |_, _| Ok(()))
+    post_then(home, now, draft, None, stage, |_, _| Ok(()))
 }
 
 /// Like [`post`] for a draft whose text is Markdown already, and passes a new item to `then` in the same transaction.
+/// `reserved` is the ID that it got while it waited.
 pub(crate) fn post_then(
     home: &Home,
     now: Millis,
     mut draft: Draft,
+    reserved: Option<ItemId>,
     stage: Option<Stage<'_>>,
     then: impl FnOnce(&ourspace_store::Writer<'_>, &Item) -> Result<(), PublishError>,
 ) -> Result<Posted, PublishError> {
@@ -76,7 +78,7 @@ pub(crate) fn post_then(
                 id = there;
                 return Ok(Changes::default());
             }
-            item.id = fresh_id(feed)?;
+            item.id = reserved.map_or_else(|| fresh_id(feed), Ok)?;
             id = item.id;
             if matches!(item.kind, Kind::Post | Kind::Reply | Kind::Quote)
                 && item.labels.language.is_none()

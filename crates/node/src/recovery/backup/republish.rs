@@ -6,22 +6,21 @@
 //! feeds are then shown, and merged when they meet. Otherwise it keeps the old key and is marked as
 //! behind until it has searched for what that key signed.
 
-use std::{collections::BTreeSet, fs};
+use std::fs;
 
-use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{
     account::Account,
     limits,
     time::{MAX_MILLIS, Millis},
 };
-use ourspace_store::{StoreError, Writer};
+use ourspace_store::Writer;
 use ourspace_wallet::{KeystoreError, SecretKey, device, keystore};
 
 use super::BackupError;
 use crate::{
     account::{
         self,
-        devices::{self, Consent, DevicesError},
+        devices::{self, DevicesError},
         draft_grant, sign_grant,
     },
     communities::ledger,
@@ -33,8 +32,7 @@ use crate::{
     },
     identity::{device_trust, grant_of, restore_guard::Behind, vault},
     messages::KNOWN_DEVICES,
-    people::friends::roster::Roster,
-    waiting::{self, Action, DeviceRevocation},
+    waiting::{self, Action},
 };
 
 /// What becomes of the device that made a restored backup.
@@ -70,7 +68,7 @@ pub(crate) fn begin(
         None => Behind::Own,
     };
     let this = address()?;
-    let friends = confirmed_memberships(home, own)?;
+    let friends = devices::confirmed_memberships(home, own)?;
     home.store().write(|writer| {
         device_trust::begin(writer, own, this)?;
         let mut others: Vec<Account> = writer
@@ -96,8 +94,8 @@ pub(crate) fn begin(
         return Ok(None);
     };
     let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
-    let signed = match devices::prepare_revocation(home, before, Consent::Key(&wallet), now) {
-        Ok((_, signed)) => DeviceRevocation { friends, ..signed },
+    let signed = match devices::prepare_replacement(home, &[before], friends, &wallet, now) {
+        Ok(signed) => signed,
         Err(DevicesError::RevokedAlready(_) | DevicesError::Unknown(_)) => return Ok(None),
         Err(error) => return Err(BackupError::Revocation(Box::new(error))),
     };
@@ -105,21 +103,6 @@ pub(crate) fn begin(
     let queue = |writer: &Writer<'_>| waiting::push(writer, own, Scope::Friends, action, None, now);
     home.store().write(queue).map_err(|error| wrong(&error))?;
     Ok(Some(before))
-}
-
-/// The memberships that the backup's device trusted, each with its version.
-fn confirmed_memberships(
-    home: &Home,
-    own: Account,
-) -> Result<BTreeSet<(Account, AudienceId, Millis)>, StoreError> {
-    let reader = home.store().read()?;
-    let roster = Roster::load(reader.private()?, own)?;
-    let all = roster.accounts().into_keys();
-    let all = all.flat_map(|account| roster.memberships_of(account));
-    let confirmed = all.filter(|one| roster.is_confirmed(one));
-    Ok(confirmed
-        .map(|one| (one.account, one.audience, one.changed))
-        .collect())
 }
 
 /// Creates and authorizes a new device key, if the account key is available and the device limit

@@ -21,7 +21,7 @@ use super::{
 use crate::home::catch_up::CatchUp;
 use crate::{
     home::{Home, copies},
-    identity::{Identity, device_key_of, forks},
+    identity::{Identity, device_key_of, forks, new_grants},
     publishing::publish::{PublishError, When, publish_as},
 };
 
@@ -66,6 +66,9 @@ pub async fn merge(
         return Ok(Merged::Here);
     };
     let device = device_key_of(home).map_err(PublishError::from)?.address();
+    if let Some(grant) = new_grants::find(&whole.changes.items, head.record(), device) {
+        home.store().write(|writer| writer.put_grant(&grant))?;
+    }
     let identity = Identity::load(home);
     home.store().write(|writer| {
         let own = head.record().account;

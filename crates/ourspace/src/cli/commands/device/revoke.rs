@@ -28,8 +28,7 @@ use crate::{
   ourspace device revoke 0xf39F… --signature 0x… --signature 0x…   (external wallet)
 
 The revocation keeps what the device has given to your mirror, other devices or followers. It waits
-until one of them answers. Each remaining device then needs its confirmation code, which
-`ourspace device list` shows: enter it there with `ourspace device join --answer CODE`.")]
+until one of them answers. Your other devices carry on once they have synced.")]
 pub(super) struct Arguments {
     /// Address of the device to revoke
     device: String,
@@ -63,7 +62,7 @@ pub(crate) struct Answer {
     root: String,
     /// When the revocation was signed (Unix milliseconds).
     timestamp: Millis,
-    /// The other remaining devices, with their codes for `device join --answer`.
+    /// The other remaining devices. Each finds its new grant in the feed, or takes it from `device join --answer`.
     staying: Vec<Staying>,
     /// The requests for the external wallet to sign: the revocation, then an authorization for each
     /// remaining device, starting with this one.
@@ -171,15 +170,7 @@ fn done(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let mut text = format!("revoked  {}\n\n{LIMITS}", revocation.device);
-    if !staying.is_empty() {
-        text.push_str(
-            "\n\nEnter each confirmation code on its device (device join --answer CODE):",
-        );
-    }
     // Writing to a `String` cannot fail.
-    for other in &staying {
-        write!(text, "\n{}\n{}", other.device, other.answer).unwrap_or(());
-    }
     for grant in revocation.grants.iter().skip(1) {
         if !staying.iter().any(|other| other.device == grant.device) {
             write!(

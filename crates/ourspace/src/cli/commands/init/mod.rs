@@ -11,7 +11,10 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::{
     Home,
-    account::{self, InitError, Leftover, Place, encryption},
+    account::{
+        self, InitError, Leftover, Place, encryption,
+        returning::{self, EarlierDevices, Return},
+    },
     sync::tor,
 };
 use ourspace_protocol::account::Account;
@@ -41,6 +44,7 @@ Examples:
 Phrases are never accepted as arguments, because other programs can read the command line.
 --mnemonic - reads them from standard input: the recovery phrase and, if you already have
 one, the successor phrase below it. Numbers and punctuation are ignored.
+Once the node has found the account, it revokes the earlier devices, unless you still use one.
 If you used a mirror, `ourspace restore --mnemonic -` also brings back your messages.";
 
 #[derive(Debug, Args)]
@@ -57,12 +61,32 @@ pub(crate) struct Arguments {
     yes: bool,
     #[command(flatten)]
     mode: mode::Mode,
+    /// You still use another device with this account, so revoke none
+    #[arg(long, conflicts_with_all = ["wallet", "mirror_only"])]
+    keep_old_device: bool,
     /// Set up an always-on mirror, with no account and no keys (see `ourspace host`)
     #[arg(long, conflicts_with_all = ["tor_only", "mnemonic", "import_keystore", "wallet"])]
     mirror_only: bool,
     /// Don't create a successor phrase (you can't recover the account if its key is lost)
     #[arg(long, help_heading = "New phrase options")]
     no_successor: bool,
+}
+
+impl Arguments {
+    /// What the user says about the account of a key that they bring.
+    fn returns(&self, lists: &Lists, asks: bool) -> Result<Option<Return>, Failure> {
+        let Some(wallet) = &lists.wallet else {
+            return Ok(None);
+        };
+        let question = "Do you still use another device with this account? If not, any earlier one is revoked.";
+        let earlier = match asks {
+            _ if self.keep_old_device || asks && prompt::yes(question)? => EarlierDevices::Kept,
+            true => EarlierDevices::Lost,
+            false => EarlierDevices::Unknown,
+        };
+        let is_known = wallet.tor_only.is_some() || lists.successor.is_some();
+        Ok(Some(Return::new(earlier, is_known)))
+    }
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -91,6 +115,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(wallet) => arguments.mode.resolve(wallet.tor_only, asks)?,
         None => arguments.mode.tor_only,
     };
+    let returns = arguments.returns(&lists, asks)?;
     if asks && place == Place::Free {
         context.output.say(WELCOME);
         password = Some(arguments.password.new_password(context, PASSWORD_PROMPT)?);
@@ -102,6 +127,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         asks,
     };
     let done = made.run(lists, password)?;
+    returns.map_or(Ok(()), |state| returning::begin(made.home, state))?;
     if let Err(error) = ourspace_node::home::disk::keep_emergency_space(&context.home) {
         tracing::debug!(%error, "could not reserve disk space");
     }

@@ -18,6 +18,8 @@ use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_tox::BootstrapNode;
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use crate::cli::unlock::unlock_for_return;
 use tokio_util::sync::CancellationToken;
 
 use self::network::Network;
@@ -136,6 +138,7 @@ pub(super) struct Answer<'a> {
 
 /// Runs the node until stopped.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    unlock_for_return(context)?;
     let mut port = run_once(arguments, context, None)?;
     while port.is_some() {
         port = run_once(arguments, context, port)?;
