@@ -3,13 +3,13 @@
 use serde_json::json;
 
 use crate::{
-    nodes::Node,
-    support::{PASSWORD, Shell, browse, peers},
+    owner,
+    support::{PASSWORD, browse, peers},
 };
 
 #[test]
 fn no_other_local_server_gets_the_cookie_and_bookmarks_and_drafts_still_work() {
-    let node = Node::in_process(Shell::new());
+    let node = owner::node();
     let (origin, code) = node.app.split_once("/enter/").unwrap();
     let job = json!({
         "modules": peers().join("node/node_modules"), "origin": origin, "code": code, "password": PASSWORD,

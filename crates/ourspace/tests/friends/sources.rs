@@ -13,7 +13,6 @@ use crate::{
     owner::{self, device, reaches_reader, reads},
     schema,
     served::{Guest, Program, send},
-    support::Shell,
 };
 
 /// Waits until another of the account's devices can vouch for this one's friend list.
@@ -165,7 +164,7 @@ fn revoking_a_lost_device_keeps_its_posts_deletions_and_removals() {
 
 #[test]
 fn a_scheduled_post_does_not_go_to_a_new_audience_with_the_same_name() {
-    let ada = Node::in_process(Shell::new());
+    let ada = owner::node();
     let [old, new] = [1, 2].map(|number| format!("0x{number:040}"));
     let run = |arguments: &[&str]| ada.shell.json(arguments);
     run(&["friend", "add", &old]);

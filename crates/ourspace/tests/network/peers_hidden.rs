@@ -48,19 +48,9 @@ fn an_account_leads_strangers_to_its_mirror_and_outlasts_it() {
     );
     ada.post("first");
     ada.shell.run(&["host", "add", &code(&mirror.shell)]).ok();
-    assert_eq!(ada.shell.json(&["host", "wait"])["hidden"], true);
+    ada.shell.run(&["host", "wait"]).ok();
     ada.stop();
     ada.restart(&IPFS);
-    until("the DHT", || {
-        ada.doctor("ipfs").1.contains("Your mirror announces")
-    });
-    let ada_id = peer_id(&ada);
-    let mirror_id = text(&ada.shell.json(&["host"])["hosts"][0]["id"]).to_owned();
-    let invite = ada.invite().to_string();
-    assert!(
-        invite.contains(&mirror_id) && !invite.contains(&ada_id),
-        "{invite}"
-    );
 
     let stranger = Home::start(net.host(Nat::PortRestricted).unwrap(), &IPFS);
     stranger.follow(&ada);
@@ -88,6 +78,18 @@ fn an_account_leads_strangers_to_its_mirror_and_outlasts_it() {
     ada.receives(&stranger, "his own");
     assert!(net.lab.has_sent(&stranger.host, &mirror.host));
     assert!(!net.lab.has_sent(&stranger.host, &ada.host));
+
+    assert_eq!(ada.shell.json(&["host"])["hidden"], true);
+    until("the DHT", || {
+        ada.doctor("ipfs").1.contains("Your mirror announces")
+    });
+    let ada_id = peer_id(&ada);
+    let mirror_id = text(&ada.shell.json(&["host"])["hosts"][0]["id"]).to_owned();
+    let invite = ada.invite().to_string();
+    assert!(
+        invite.contains(&mirror_id) && !invite.contains(&ada_id),
+        "{invite}"
+    );
 
     // A node that she is connected to cannot tell her from any other.
     let neighbor = Home::start(net.host(Nat::Open).unwrap(), &IPFS);

@@ -11,7 +11,7 @@ const other = createServer((request, response) => {
 }).listen(0, "127.0.0.1");
 await once(other, "listening");
 const browser = await launch();
-const arrives = (page, path) => page.waitForURL((url) => url.hostname.endsWith(".localhost") && url.pathname === path);
+const arrives = (page, path) => page.waitForURL((url) => url.pathname === path && url.hostname.endsWith(".localhost"));
 
 async function visitOther(page) {
   for (const host of ["127.0.0.1", "localhost"]) await page.goto(`http://${host}:${other.address().port}/`);
@@ -20,10 +20,10 @@ async function visitOther(page) {
 const linked = await open(browser, `${job.origin}/manifest.webmanifest`);
 await linked.evaluate(() => localStorage.setItem("edit:/kept", "Half a thought"));
 await linked.goto(`${job.origin}/enter/${job.code}`, { waitUntil: "commit" });
-await arrives(linked, "/");
 await linked.locator("#composer").waitFor();
 const draft = await linked.evaluate(() => localStorage.getItem("edit:/kept"));
 await visitOther(linked);
+assert.deepEqual(cookies, [null, null]);
 await linked.goto(`${job.origin}/devices`, { waitUntil: "commit" });
 await arrives(linked, "/devices");
 await linked.locator(".fingerprint").waitFor();
