@@ -51,7 +51,7 @@ def one_of(*words: str) -> Parser:
 
 
 def parse_name(value: Any) -> str:
-    return items.line(value, 160)
+    return items.line(value, 320)
 
 
 ZERO = base64_of(bytes(16))

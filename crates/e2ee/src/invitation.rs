@@ -9,9 +9,12 @@ use serde::{Deserialize, Serialize};
 use crate::{
     encoding,
     group::{GroupId, MAX_NAME},
+    pasted::{self, BREAK},
 };
 
 const MARKER: &str = "?invite=";
+/// How many equals signs may precede that of the marker.
+const MAX_EQUALS: usize = 64;
 const MINUTE: Millis = 60_000;
 /// The longest name of an inviter, in bytes.
 const MAX_INVITER: usize = 60;
@@ -86,7 +89,14 @@ pub struct Invitation {
 impl Invitation {
     /// Whether a text contains the start of an invitation, which may be damaged.
     pub fn is_meant(text: &str) -> bool {
-        Self::start(text).is_some()
+        Self::unwrapped(text).is_some()
+    }
+
+    /// The text in which an invitation starts, without what redirectors and mail programs have added.
+    pub fn unwrapped(text: &str) -> Option<String> {
+        pasted::unwrapped(text, |text| {
+            Self::start(&text.replace(BREAK, "").to_ascii_lowercase()).is_some()
+        })
     }
 
     fn start(text: &str) -> Option<&str> {
@@ -97,8 +107,19 @@ impl Invitation {
     /// The invitation in a message, which an email program may have wrapped or quoted.
     pub fn find(text: &str) -> Option<Self> {
         let is_foreign = |c: char| !c.is_ascii_alphanumeric() && !"-_./:?&=".contains(c);
+        let text = Self::unwrapped(text)?;
+        // Breaks are kept after the marker, where one may end the link.
+        let mut splits = text
+            .match_indices('=')
+            .take(MAX_EQUALS)
+            .map(|(at, _)| text.split_at(at + 1));
+        let text = splits.find_map(|(before, after)| {
+            Some(before.replace(BREAK, ""))
+                .filter(|start| start.ends_with(MARKER))
+                .map(|start| start + after)
+        })?;
         let mut joined = String::new();
-        for piece in Self::start(text)?
+        for piece in Self::start(&text)?
             .replace("&amp;", "&")
             .split(is_foreign)
             .filter(|piece| !piece.is_empty())
@@ -208,10 +229,19 @@ mod tests {
             for text in [
                 format!("Open <{link}>. Bye"),
                 link.replace('&', "&amp;"),
+                link.replace("?inv", "?in\nv"),
+                format!(
+                    "https://safelinks.example/?url={}&data=05",
+                    percent_encoding::utf8_percent_encode(
+                        &link,
+                        percent_encoding::NON_ALPHANUMERIC
+                    )
+                ),
                 format!("\u{feff}> {start}\r\n> {end}.\r\nSent from my phone"),
             ] {
                 assert_eq!(Invitation::find(&text).as_ref(), Some(&invitation));
             }
+            assert!(Invitation::is_meant(&link.to_uppercase()));
             assert!((0..link.len()).all(|end| Invitation::find(&link[..end]).is_none()));
         }
     }

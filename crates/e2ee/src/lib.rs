@@ -33,6 +33,7 @@ mod key;
 pub mod link_keys;
 pub mod message;
 pub mod pair;
+mod pasted;
 mod placement;
 pub mod post;
 pub mod prekey;

@@ -6,11 +6,17 @@ use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKe
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use ourspace_protocol::{hash::sha256, host::invitation::LinkId};
 
-use crate::{Invalid, Key, invitation::Ticket};
+use crate::{
+    Invalid, Key,
+    invitation::Ticket,
+    pasted::{self, BREAK},
+};
 
 /// The path of a short link, whose fragment is the secret.
 pub const JOIN_PATH: &str = "/join";
 const MARKER: &str = "/join#";
+/// How many fragments of a text are examined.
+const MAX_FRAGMENTS: usize = 32;
 const SECRET_DIGITS: usize = 26;
 /// The longest origin of a short link.
 const ORIGIN_BYTES: usize = 300;
@@ -79,26 +85,37 @@ pub struct ShortLink {
 impl ShortLink {
     /// Whether a text contains the start of a short link, which may be cut.
     pub fn is_meant(text: &str) -> bool {
-        text.contains(MARKER)
+        Self::split(text).is_some()
     }
 
-    /// The short link in a message, which an email program may have wrapped or quoted. Without a scheme, as on a
+    /// What precedes the link's path, and its fragment, in lower case.
+    fn split(text: &str) -> Option<(String, String)> {
+        let split = |text: &str| {
+            let text = text.to_ascii_lowercase();
+            let mut hashes = text.match_indices('#').take(MAX_FRAGMENTS);
+            hashes.find_map(|(at, _)| {
+                Some((
+                    before_path(text.get(..at)?)?.to_owned(),
+                    text.get(at + 1..)?.to_owned(),
+                ))
+            })
+        };
+        split(&pasted::unwrapped(text, |text| split(text).is_some())?)
+    }
+
+    /// The short link in a message, whatever a messenger or an email program has made of it. Without a scheme, as on a
     /// poster, it is `https`.
     pub fn find(text: &str) -> Option<Self> {
-        let (before, after) = text.split_once(MARKER)?;
-        let is_host = |c: char| c.is_ascii_alphanumeric() || "-.:".contains(c);
-        let (start, host) = before.split_at(before.trim_end_matches(is_host).len());
-        let scheme = match start.to_ascii_lowercase() {
-            start if start.ends_with("http://") => "http",
-            start if start.ends_with("https://") || !start.ends_with('/') => "https",
-            _ => return None,
-        };
-        let digits = after.bytes().filter(|byte| !b"\r\n> ".contains(byte));
-        let digits = Vec::from_iter(digits.take(SECRET_DIGITS)).to_ascii_uppercase();
-        let secret = BASE32_NOPAD.decode(&digits).ok()?.try_into().ok()?;
-        (1..=ORIGIN_BYTES).contains(&host.len()).then(|| Self {
-            origin: format!("{scheme}://{}", host.to_ascii_lowercase()),
-            secret: ShortSecret(secret),
+        let (before, fragment) = Self::split(text)?;
+        let digits =
+            |text: &str| Vec::from_iter(text.replace(BREAK, "").bytes().take(SECRET_DIGITS));
+        let fragment = pasted::unwrapped(&fragment, |text| !digits(text).contains(&b'%'))?;
+        let secret = BASE32_NOPAD
+            .decode(&digits(&fragment).to_ascii_uppercase())
+            .ok()?;
+        Some(Self {
+            origin: origin_at_end(&before)?,
+            secret: ShortSecret(secret.try_into().ok()?),
         })
     }
 
@@ -113,6 +130,39 @@ impl ShortLink {
         let id = HEXLOWER.encode(&self.secret.id());
         format!("{}{JOIN_PATH}/{id}", self.origin)
     }
+}
+
+/// A text without its end, which may have line breaks in it.
+fn strip_end<'t>(text: &'t str, end: &str) -> Option<&'t str> {
+    (end.chars().rev()).try_fold(text, |text, c| text.trim_end_matches(BREAK).strip_suffix(c))
+}
+
+/// What precedes the path at the end of a text. A slash or a tracking query may follow that path.
+fn before_path(text: &str) -> Option<&str> {
+    let query = text
+        .rsplit_once('?')
+        .filter(|(_, query)| !query.contains('/'));
+    let path = query.map_or(text, |(path, _)| path);
+    strip_end(strip_end(path, "/").unwrap_or(path), JOIN_PATH)
+}
+
+/// The origin at the end of a text. A host that follows a scheme may be broken once.
+fn origin_at_end(text: &str) -> Option<String> {
+    let is_host = |c: char| c.is_ascii_alphanumeric() || "-.:".contains(c);
+    let text = text.trim_end_matches(BREAK);
+    let start = text.trim_end_matches(|c| is_host(c) || c == BREAK);
+    let words = Vec::from_iter(
+        text.get(start.len()..)?
+            .split(BREAK)
+            .filter(|word| !word.is_empty()),
+    );
+    let has_scheme = |scheme: &&str| strip_end(start, &format!("{scheme}://")).is_some();
+    let (scheme, host) = match (["https", "http"].into_iter().find(has_scheme), &words[..]) {
+        (Some(scheme), [_] | [_, _]) => (scheme, words.concat()),
+        (None, [.., host]) if !start.ends_with('/') => ("https", (*host).to_owned()),
+        _ => return None,
+    };
+    (host.len() <= ORIGIN_BYTES).then(|| format!("{scheme}://{host}"))
 }
 
 fn cipher(key: &Key) -> Result<LessSafeKey, Invalid> {
@@ -173,6 +223,44 @@ mod tests {
         }
         assert!((0..url.len()).all(|end| ShortLink::find(&url[..end]).is_none()));
         assert_eq!(ShortLink::find(&url.replace("/join", "/a/join")), None);
+    }
+
+    /// What one program does to a link. `at` is a position in it.
+    fn mangled(url: &str, way: usize, at: usize) -> String {
+        let quoted = percent_encoding::utf8_percent_encode(url, percent_encoding::NON_ALPHANUMERIC);
+        let (start, end) = url.split_at(url.floor_char_boundary(at % url.len().max(1)));
+        match way {
+            0 => url.replace("/join#", "/join?fbclid=IwAR0abc_d-1#"),
+            1 => url.replace("/join#", "/join/#"),
+            2 => url.replace('#', "%23"),
+            3 => url.to_uppercase(),
+            4 => format!("https://safelinks.example/?url={quoted}&data=05%7C02&reserved=0"),
+            5 => format!(
+                "https://urldefense.com/v3/__{}__;Iw!!x$",
+                url.replace('#', "*")
+            ),
+            6 => format!("Hi!\r\n> {start}\r\n> {end}.\r\nBye"),
+            7 => format!("{start} {end}"),
+            8 => format!("{start}\u{200b}{end}"),
+            9 => format!("{start}\u{ad}{end}"),
+            _ => format!("{start}."),
+        }
+    }
+
+    proptest::proptest! {
+        #![proptest_config(proptest::prelude::ProptestConfig::with_cases(20_000))]
+
+        #[test]
+        fn a_mangled_link_gives_its_invitation_or_a_refusal(
+            secret: [u8; 16],
+            ways in proptest::collection::vec((0..11_usize, 0..400_usize), 1..4),
+        ) {
+            let link = ShortLink { origin: "https://my-club.example:8443".to_owned(), secret: ShortSecret(secret) };
+            let text = ways.iter().fold(link.encode(), |text, &(way, at)| mangled(&text, way, at));
+            let found = ShortLink::find(&text);
+            let is_allowed = found.as_ref().map_or(ways.len() > 1 || ways[0].0 == 10, |found| *found == link);
+            proptest::prop_assert!(is_allowed, "{:?} gives {:?}", text, found);
+        }
     }
 
     #[test]

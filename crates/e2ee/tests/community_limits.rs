@@ -57,9 +57,9 @@ fn limits_of_a_body() {
             800,
             &|n| json!({ "type": "revoke_devices", "devices": [], "keep": list(n, MESSAGE) }),
         ),
-        (160, &|n| json!({ "type": "name", "name": text(n) })),
+        (320, &|n| json!({ "type": "name", "name": text(n) })),
         (
-            160,
+            320,
             &|n| json!({ "type": "member", "name": text(n), "presence": "shown" }),
         ),
         (8_000, &|n| json!({ "type": "rules", "text": text(n) })),

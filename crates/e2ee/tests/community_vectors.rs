@@ -141,9 +141,9 @@ fn entrances(cast: &Cast) -> Vec<Case> {
         ),
         ("post with its author's name", "valid", signed_as("Bea")),
         (
-            "author's name of 161 bytes",
+            "author's name of 321 bytes",
             "content",
-            signed_as(&"x".repeat(161)),
+            signed_as(&"x".repeat(321)),
         ),
     ]
 }

@@ -137,7 +137,7 @@ fn limits_of_a_group_operation() {
         let members = (0..count).map(|at| (Account([at as u8; 20]).to_string(), json!(0)));
         is_operation(&json!({ "type": "add", "members": Value::from_iter(members) }))
     });
-    assert_limit(160, |bytes| {
+    assert_limit(320, |bytes| {
         is_operation(&json!({ "type": "name", "name": text(bytes) }))
     });
     assert_limit(2_000, |bytes| {

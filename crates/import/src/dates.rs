@@ -15,6 +15,20 @@ const MAX_BYTES: usize = 160;
 /// Earlier dates are clamped to the Unix epoch, because feeds cannot represent them.
 const EPOCH: i64 = 0;
 
+/// The month, from 1, that a lower-case word names in any language.
+pub fn month_named(word: &str) -> Option<i8> {
+    only(names::months(word)).map(|index| index + 1)
+}
+
+/// The same for a weekday.
+pub fn weekday_named(word: &str) -> Option<jiff::civil::Weekday> {
+    jiff::civil::Weekday::from_sunday_zero_offset(only(names::weekdays(word))?).ok()
+}
+
+fn only(set: u16) -> Option<i8> {
+    set.is_power_of_two().then(|| set.trailing_zeros() as i8)
+}
+
 /// Parses a date. Returns `None` if it is invalid or past the protocol's maximum.
 pub fn parse(text: &str) -> Option<Millis> {
     let at = Millis::try_from(signed(text)?.max(EPOCH)).ok()?;

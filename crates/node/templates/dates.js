@@ -1,8 +1,9 @@
-// Pages have dates in UTC. This corrects those that are another day in the reader's time zone.
+// Pages have dates in UTC. This shows them in the reader's time zone and form.
+const language = document.documentElement.lang.split("-")[0];
+/** The browser's variety of the page's language, which decides the order of dates and the clock. */
+const locale = navigator.languages.find((tag) => tag.split("-")[0] === language) ?? language;
 for (const time of document.querySelectorAll("time")) {
   const date = new Date(time.dateTime);
-  const language = document.documentElement.lang;
-  const locale = /^(de|es|ar)\b/.test(language) ? language : "en-GB";
   if (time.dataset.end) {
     // An all-day event is on the same date everywhere.
     /** @type {Intl.DateTimeFormatOptions} */
@@ -16,8 +17,7 @@ for (const time of document.querySelectorAll("time")) {
       ...clock,
     });
     time.textContent = format.formatRange(date, new Date(time.dataset.end));
-  } else if (date.getDate() !== date.getUTCDate())
-    time.textContent = date.toLocaleDateString(locale, { dateStyle: "long", numberingSystem: "latn" });
+  } else time.textContent = date.toLocaleDateString(locale, { dateStyle: "long", numberingSystem: "latn" });
 }
 
 // Around New Year, that can be another year, so the archive is grouped again.

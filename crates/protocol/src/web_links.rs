@@ -21,6 +21,50 @@ const KOREAN_PARTICLES: [&str; 9] = ["에", "에서", "을", "를", "로", "으�
 /// The most characters of a shortened link, unless its host is longer.
 const LABEL_CHARS: usize = 30;
 
+/// A plain line as Markdown. Escapes would become part of a link, so such a link is marked up instead.
+#[must_use]
+pub fn to_markdown(text: &str) -> String {
+    use crate::feed::text::escape_markdown as escape;
+
+    let mut out = String::new();
+    let mut done = 0;
+    for link in find(text) {
+        let label = escape(link.text);
+        if label != link.text && !link.text.contains(['<', '>', '\\']) {
+            out.push_str(&escape(&text[done..link.range.start]));
+            out.push_str(&match link.has_scheme {
+                true => format!("<{}>", link.text),
+                false => format!("[{label}](<{}>)", link.url()),
+            });
+            done = link.range.end;
+        }
+    }
+    out + &escape(&text[done..])
+}
+
+/// A plain text as HTML, with its links.
+#[must_use]
+pub fn to_html(text: &str) -> String {
+    use crate::feed::text::{push_escaped, push_href};
+
+    let mut out = String::new();
+    let mut done = 0;
+    for link in find(text)
+        .iter()
+        .filter(|link| crate::feed::markdown::is_safe_link(&link.url()))
+    {
+        push_escaped(&mut out, &text[done..link.range.start]);
+        out.push_str("<a href=\"");
+        push_href(&mut out, &link.url());
+        out.push_str("\" rel=\"nofollow ugc noreferrer\" dir=\"ltr\">");
+        push_escaped(&mut out, link.text);
+        out.push_str("</a>");
+        done = link.range.end;
+    }
+    push_escaped(&mut out, &text[done..]);
+    out
+}
+
 /// A link in a text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebLink<'t> {

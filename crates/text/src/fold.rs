@@ -38,6 +38,21 @@ pub fn fold(text: &str) -> String {
     out.nfc().collect()
 }
 
+/// A text with ASCII in place of full-width forms, special spaces and Arabic digits, and without invisible characters.
+#[must_use]
+pub fn plain_forms(text: &str) -> String {
+    let visible = text.nfkc().filter(|c| !c.is_format());
+    visible
+        .map(|c| {
+            if c.is_whitespace() {
+                ' '
+            } else {
+                ourspace_protocol::payment::ascii_digit(c)
+            }
+        })
+        .collect()
+}
+
 /// A tag without differences of case and width. Accents count.
 pub fn fold_tag(tag: &str) -> impl Iterator<Item = char> {
     // Folding leaves the dot of a Turkish capital behind.

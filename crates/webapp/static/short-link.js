@@ -56,7 +56,8 @@ export async function expand() {
   const [, origin, digits] = fragment.match(SHORT) ?? [];
   let result;
   if (origin) {
-    const secret = digits.match(/^[a-z2-7]{26}/i)?.[0];
+    // Pages that let long words wrap put invisible characters into it.
+    const secret = digits.replace(/%[\da-f]{2}/gi, "").match(/^[a-z2-7]{26}/i)?.[0];
     result = secret ? await fetchLink(origin, fromBase32(secret)) : { problem: "incomplete" };
   } else if (sender && inviter(fragment) && !fragment.includes("~")) {
     // A link from a Follow page has no guest code, but its ticket leads to the form that has one.

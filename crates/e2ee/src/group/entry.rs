@@ -29,7 +29,9 @@ use crate::{
 /// The most members of a group, including those who are invited.
 pub const MAX_MEMBERS: usize = 50;
 /// The longest name of a group, in bytes.
-pub const MAX_NAME: usize = 160;
+pub const MAX_NAME: usize = 4 * NAME_CHARS;
+/// The most characters of a name that a user enters.
+pub const NAME_CHARS: usize = 80;
 /// The longest description of a group, in bytes.
 pub const MAX_DESCRIPTION: usize = 2_000;
 /// The largest picture of a group, in bytes.

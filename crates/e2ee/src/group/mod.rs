@@ -9,8 +9,8 @@ mod sync;
 
 pub use context::{Audience, Context, MAX_SEEN};
 pub use entry::{
-    Body, Content, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, Operation,
-    Pass, SignedOperation,
+    Body, Content, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, NAME_CHARS,
+    Operation, Pass, SignedOperation,
 };
 pub use links::{Link, LinkMirror, LinkTerms};
 pub use roster::{MAX_TERMS, Member, Roster};

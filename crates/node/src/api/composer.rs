@@ -307,7 +307,7 @@ impl<'n> Composer<'n> {
         new: EventChange,
         key: Option<Key>,
     ) -> Result<Sent<Posted>, EventError> {
-        let event = new.apply(None, self.node.home().is_tor_only()?)?;
+        let event = new.apply(None, self.node.home().is_tor_only()?, self.node.now())?;
         if event.over_at() < self.node.now() {
             return Err(EventError::Past);
         }

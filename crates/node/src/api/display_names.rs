@@ -77,7 +77,9 @@ impl NameQuery {
     /// A quick test with false positives, for a long list of accounts.
     #[must_use]
     pub fn may_be_in(&self, known: &KnownName) -> bool {
-        self.0.split(' ').all(|word| known.may_contain(word))
+        self.0
+            .split([' ', '\'', '"', '-'])
+            .all(|word| known.may_contain(word))
     }
 
     fn is_words_of(&self, name: &str) -> bool {
@@ -85,8 +87,13 @@ impl NameQuery {
     }
 }
 
+/// Phones type curly quotes and long dashes where other keyboards type plain ones.
 fn folded_name(name: &str) -> String {
-    Vec::from_iter(fold(name).split_whitespace()).join(" ")
+    let plain = name
+        .replace(['’', '‘', 'ʼ', '´', '`'], "'")
+        .replace(['“', '”', '„'], "\"");
+    let plain = plain.replace(['‐', '‑', '–', '—'], "-");
+    Vec::from_iter(fold(&plain).split_whitespace()).join(" ")
 }
 
 impl Snapshot<'_> {

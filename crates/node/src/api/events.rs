@@ -121,7 +121,7 @@ impl Node {
             .as_ref()
             .and_then(Event::of)
             .ok_or(EventError::NotFound)?;
-        let event = change.apply(Some(&old), self.home().is_tor_only()?)?;
+        let event = change.apply(Some(&old), self.home().is_tor_only()?, self.now())?;
         if event.over_at() != old.over_at() && event.over_at() < self.now() {
             return Err(EventError::Past);
         }

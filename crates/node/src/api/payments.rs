@@ -143,7 +143,7 @@ impl PublicFiles {
         let symbol = request.token.as_deref().unwrap_or_default();
         let asset = Asset::listed(&chain, symbol).ok_or_else(|| chain.unknown_token(symbol))?;
         let token = asset.token;
-        let amount = Units::parse(&request.amount, asset.decimals)?;
+        let amount = Units::of_asset(&request.amount, asset.decimals, &asset.symbol)?;
         Ok((
             PaymentRequest::new(chain.id(), Transfer { to, token, amount }),
             asset.format(amount),

@@ -2,7 +2,7 @@
 
 use std::{net::Ipv4Addr, str::FromStr};
 
-use ourspace_e2ee::invitation::Invitation;
+use ourspace_e2ee::{invitation::Invitation, link_keys::ShortLink};
 use ourspace_protocol::{
     account::{Account, AccountError},
     feed::model::Target,
@@ -59,6 +59,9 @@ pub enum TargetError {
         "that looks like an email address or a phone number: search for it with `ourspace contacts find`, write a Mastodon handle as @name@host, or a Nostr name as nostr:name@host"
     )]
     Contact,
+    /// It is the short form of an invitation, or a damaged one.
+    #[error("that is an invitation; open it with `ourspace invite accept`")]
+    Invitation,
     /// It is a link to a post by this account.
     #[error("that is a link to a post; its author is {0}")]
     Post(Account),
@@ -103,6 +106,10 @@ impl FromStr for FollowTarget {
     fn from_str(text: &str) -> Result<Self, TargetError> {
         if let Some(invitation) = Invitation::find(text) {
             return Ok(Self::Invite(invitation.link));
+        }
+        // Its secret must not be fetched, or stored as a web feed.
+        if ShortLink::is_meant(text) || Invitation::is_meant(text) {
+            return Err(TargetError::Invitation);
         }
         let text = Self::link_in(text).unwrap_or(text).trim_matches(is_blank);
         if let Some((page, link)) = link::in_url(text) {
@@ -348,6 +355,9 @@ mod tests {
         for text in ["nina@example.org", "+1 202 555 0143", "202.555.0143"] {
             assert!(matches!(parse(text), Err(TargetError::Contact)), "{text}");
         }
+        let wrapped =
+            parse("https://safelinks.example/?url=https%3A%2F%2Fclub.example%2Fjoin%23cut");
+        assert!(matches!(wrapped, Err(TargetError::Invitation)));
         let token = parse("ethereum:ADA@1/transfer?address=ADA&uint256=1");
         assert!(matches!(token, Err(TargetError::TokenRequest { .. })));
         assert!(matches!(parse("0x5290"), Err(TargetError::Account(_))));

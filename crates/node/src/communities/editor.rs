@@ -5,7 +5,7 @@ use std::cell::Cell;
 use ourspace_e2ee::{
     chat::MessageId,
     community::{Body, Community, Content, Entry, MAX_LISTED, Posting, Presence},
-    group::{GroupId, MAX_NAME},
+    group::{GroupId, MAX_NAME, NAME_CHARS},
     post::FileKeys,
 };
 use ourspace_protocol::{
@@ -56,7 +56,7 @@ pub(crate) struct Editor<'t, 'w> {
 
 pub(crate) fn name_of(text: &str) -> Result<String> {
     clean::line(text, usize::MAX)
-        .filter(|name| name.len() <= MAX_NAME)
+        .filter(|name| name.chars().count() <= NAME_CHARS)
         .ok_or(CommunityError::Name)
 }
 

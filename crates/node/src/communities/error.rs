@@ -61,7 +61,7 @@ pub enum CommunityError {
         "a community's post cannot be reposted or quoted, and nothing can be reposted into one"
     )]
     NotShareable,
-    #[error("a name needs 1 to 160 bytes, on one line")]
+    #[error("a name needs 1 to 80 characters, on one line")]
     Name,
     #[error("the rules are too long; the limit is 8,000 bytes")]
     Rules,

@@ -148,7 +148,7 @@ pub enum HostError {
     HasOperator(Account),
     /// A text of the front page is too long.
     #[error(
-        "the front page's name can have at most 160 bytes, its contact 300 and its rules 8,000"
+        "the front page's name can have at most 160 characters, its contact 300 and its rules 8,000"
     )]
     FrontPage,
     /// No visitor's request has that ID.

@@ -229,6 +229,7 @@ impl Invitations<'_> {
         if let Some(short) = Self::short_link_in(text)? {
             return Ok(short.encode());
         }
+        let text = &Invitation::unwrapped(text).unwrap_or_else(|| text.to_owned());
         let link = match Self::operator_code(text) {
             Some(_) => operator::PREFIX.to_owned(),
             None => find(text)?.encode(),

@@ -25,7 +25,7 @@ use crate::{
 pub(super) const REQUEST_PREFIX: &str = "ourspace:1:";
 /// The most unanswered requests. Further ones are dropped.
 pub(super) const MAX_REQUESTS: u64 = 100;
-const MAX_NAME: usize = 128;
+const MAX_NAME: usize = 320;
 
 /// The accounts that connect without a request.
 pub(crate) fn mutual(private: Private<'_>, own: Account) -> Result<BTreeSet<Account>, StoreError> {

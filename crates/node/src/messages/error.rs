@@ -117,7 +117,7 @@ pub enum ChatError {
     #[error("you have made the maximum of 1,000 changes to this group; create a new one")]
     TooManyChanges,
     /// The name is blank or too long.
-    #[error("a group's name must have 1 to 160 bytes")]
+    #[error("a group's name must have 1 to 80 characters")]
     Name,
     /// The picture cannot be read.
     #[error("could not use the picture: {0}")]

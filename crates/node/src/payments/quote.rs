@@ -103,7 +103,7 @@ pub(crate) async fn prepare(
     chains::mark_in_use(online.home)?;
     let chain = chain_of(online, payee, request).await?;
     let asset = asset_of(online, &chain, &payee.token(request.token.as_deref())).await?;
-    let amount = Units::parse(&request.amount, asset.decimals)?;
+    let amount = Units::of_asset(&request.amount, asset.decimals, &asset.symbol)?;
     let (recipient, risk) = recipient_of(online, payee, &chain, request.rpc.is_some()).await?;
     let to = recipient.account;
     let token = asset.token;

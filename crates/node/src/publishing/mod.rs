@@ -13,3 +13,4 @@ pub mod publish;
 pub mod reply_policy;
 pub mod site;
 pub mod verify;
+pub mod when;

@@ -7,6 +7,7 @@ use ourspace_protocol::{
         model::{Item, Kind},
     },
     time::{MAX_MILLIS, Millis},
+    web_links,
 };
 use ourspace_text::markdown_source::escape;
 use schemars::JsonSchema;
@@ -110,7 +111,7 @@ impl Poll {
     }
 
     /// The options in Markdown.
-    fn list(&self) -> String {
+    fn list(&self, escape: fn(&str) -> String) -> String {
         let lines: Vec<String> = self
             .options
             .iter()
@@ -121,15 +122,21 @@ impl Poll {
 
     /// A text without the options at its end.
     pub(crate) fn strip<'t>(&self, text: &'t str) -> &'t str {
-        text.trim_end()
-            .strip_suffix(&self.list())
-            .unwrap_or(text)
-            .trim_end()
+        // Stored polls may have escapes in their links.
+        let forms = [web_links::to_markdown, escape].map(|escape| self.list(escape));
+        let stripped = forms
+            .iter()
+            .find_map(|list| text.trim_end().strip_suffix(list));
+        stripped.unwrap_or(text).trim_end()
     }
 
     /// A text that ends with the options, once.
     pub(crate) fn with_options(&self, text: &str) -> String {
-        format!("{}\n\n{}", self.strip(text), self.list())
+        format!(
+            "{}\n\n{}",
+            self.strip(text),
+            self.list(web_links::to_markdown)
+        )
     }
 
     /// The choice of a vote, from 1, unless it is late or for no option.

@@ -9,7 +9,7 @@ use jiff::{Timestamp, tz::TimeZone};
 use ourspace_node::{
     Home,
     api::{EventView, PostDetails, PostView},
-    publishing::compose::unescaped,
+    publishing::{compose::unescaped, when},
     reading::view::AttachmentView,
 };
 use ourspace_protocol::{account::Account, feed::clean::push_size};
@@ -40,8 +40,7 @@ pub(crate) fn local_date(rfc3339: &str) -> String {
     let Ok(at) = rfc3339.parse::<Timestamp>() else {
         return rfc3339.to_owned();
     };
-    let at = TimeZone::system().to_datetime(at);
-    at.strftime("%-d %b %Y %H:%M").to_string()
+    when::print(at, &TimeZone::system())
 }
 
 /// Free bytes below which downloads may fail.

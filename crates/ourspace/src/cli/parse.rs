@@ -6,18 +6,18 @@ use std::{
     net::{Ipv4Addr, Ipv6Addr},
 };
 
-use jiff::{Timestamp, civil, tz::TimeZone};
-use ourspace_node::api::TargetError;
+use jiff::tz::TimeZone;
+use ourspace_node::{api::TargetError, publishing::when};
 use ourspace_protocol::{
     account::Account,
     feed::{check::forms, clean},
     onion::Onion,
-    time::{MAX_MILLIS, Millis, parse_rfc3339},
+    time::Millis,
 };
 
 use crate::failure::Failure;
 
-/// A date: RFC 3339, or a local date with an optional time.
+/// A date with an optional time, on this machine's clock.
 pub(crate) fn date(text: &str) -> Result<Millis, String> {
     date_in(text, &TimeZone::system())
 }
@@ -37,27 +37,8 @@ pub(crate) fn public_date(text: &str) -> Result<PublicDate, String> {
 }
 
 fn date_in(text: &str, zone: &TimeZone) -> Result<Millis, String> {
-    if let Some(at) = parse_rfc3339(text) {
-        return Ok(at);
-    }
-    let wrong = || "not a date: expected 2026-11-24, 2026-11-24T18:30 or RFC 3339".to_owned();
-    let at = instant(text, zone).ok_or_else(wrong)?;
-    let at = u64::try_from(at.as_millisecond()).map_err(|_| {
-        "dates before 1970 are not supported; mention the real date in the text instead".to_owned()
-    })?;
-    match at <= MAX_MILLIS {
-        true => Ok(at),
-        false => Err(wrong()),
-    }
-}
-
-/// What RFC 3339 cannot be because it is before 1970, or a time in `zone`.
-fn instant(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    if let Ok(at) = text.parse() {
-        return Some(at);
-    }
-    let at: civil::DateTime = text.parse().ok()?;
-    zone.to_timestamp(at).ok()
+    let reader = when::Reader::new(zone.clone(), ourspace_daemon::clock::now());
+    reader.instant(text).map_err(|error| error.to_string())
 }
 
 /// A positive result limit.
@@ -304,7 +285,7 @@ mod tests {
             "yesterday",
             "2025-13-01",
             "1969-01-01T00:00:00Z",
-            "24.11.2025",
+            "03/04/2025",
         ] {
             assert!(date(wrong).is_err(), "{wrong}");
         }

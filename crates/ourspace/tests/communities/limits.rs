@@ -230,8 +230,8 @@ fn what_exceeds_a_limit_is_refused_with_its_cause() {
     let rules = "x".repeat(8_000);
     community(&ada, &["edit", id, "--name", &name, "--rules", &rules]);
     for (options, cause) in [
-        (&["--name", &format!("{name}x")][..], "1 to 160 bytes"),
-        (&["--name", "\u{202e} "], "1 to 160 bytes"),
+        (&["--name", &format!("{name}x")][..], "1 to 80 characters"),
+        (&["--name", "\u{202e} "], "1 to 80 characters"),
         (&["--rules", &format!("{rules}x")], "8,000 bytes"),
         (
             &["--add-chat", "Tenors", "https://example.org/"],

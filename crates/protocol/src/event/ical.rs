@@ -58,7 +58,10 @@ impl Calendar {
             text: event.strip(&item.text).to_owned(),
             ..item.clone()
         };
-        self.text("DESCRIPTION", markdown::plain_text(&description).trim());
+        self.text(
+            "DESCRIPTION",
+            plain_text(&markdown::content_html(&description)).trim(),
+        );
         self.line(
             "STATUS",
             if event.canceled {
@@ -114,6 +117,56 @@ impl Calendar {
         }
         self.0.push_str("\r\n");
     }
+}
+
+/// The text of rendered Markdown, with what its markup means: the addresses of links, the marks of lists, and what is struck out.
+fn plain_text(html: &str) -> String {
+    let attribute =
+        |tag: &str, name: &str| Some(tag.split_once(name)?.1.split('"').nth(1)?.to_owned());
+    let mut out = String::new();
+    // The next number of each open list, unless it has bullets.
+    let mut lists: Vec<Option<u64>> = Vec::new();
+    let mut link = None;
+    let mut pieces = html.split('<');
+    out.extend(pieces.next());
+    for (tag, text) in pieces.filter_map(|piece| piece.split_once('>')) {
+        match tag.split(' ').next().unwrap_or_default() {
+            "ul" => lists.push(None),
+            "ol" => lists.push(
+                attribute(tag, " start=")
+                    .and_then(|start| start.parse().ok())
+                    .or(Some(1)),
+            ),
+            "/ul" | "/ol" => drop(lists.pop()),
+            "li" => {
+                out.push_str(&"  ".repeat(lists.len().saturating_sub(1)));
+                match lists.last_mut() {
+                    Some(Some(next)) => {
+                        out.push_str(&format!("{}. ", std::mem::replace(next, *next + 1)))
+                    }
+                    _ => out.push_str("- "),
+                }
+            }
+            "del" | "/del" => out.push_str("~~"),
+            "a" => link = attribute(tag, " href=").map(|url| (url, out.len())),
+            "/a" => {
+                let is_shown = |(url, start): &(String, usize)| {
+                    let label = markdown::plain_text_of_html(&out[*start..]);
+                    let url = url.replace("&amp;", "&");
+                    url.starts_with('#')
+                        || ["", "https://", "http://", "mailto:"]
+                            .iter()
+                            .any(|scheme| url == format!("{scheme}{label}"))
+                };
+                if let Some((url, _)) = link.take().filter(|link| !is_shown(link)) {
+                    out.push_str(&format!(" ({})", url.replace("&#39;", "'")));
+                }
+            }
+            _ => {}
+        }
+        out.extend(["<", tag, ">", text]);
+    }
+    markdown::plain_text_of_html(&out)
 }
 
 /// An instant such as `20270501T170000Z`.

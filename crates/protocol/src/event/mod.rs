@@ -10,9 +10,11 @@ use crate::{
     feed::{
         clean,
         model::{Item, Kind},
+        text::escape_markdown,
     },
     limits::LINE_BYTES,
     time::{Millis, parse_rfc3339},
+    web_links,
 };
 
 pub const FIELD: &str = "event";
@@ -153,18 +155,27 @@ impl Event {
 
     /// The last paragraph of its text, in Markdown.
     fn summary(&self) -> String {
+        self.summary_with(web_links::to_markdown)
+    }
+
+    fn summary_with(&self, escape: fn(&str) -> String) -> String {
         let status = if self.canceled { "CANCELED: " } else { "" };
         let mut summary = format!("📅 {status}{}", self.when());
         if !self.place.is_empty() {
             summary.push_str("\n📍 ");
-            summary.push_str(&crate::feed::text::escape_markdown(&self.place));
+            summary.push_str(&escape(&self.place));
         }
         summary
     }
 
     /// A text without the summary at its end.
     pub fn strip<'t>(&self, text: &'t str) -> &'t str {
-        let stripped = text.trim_end().strip_suffix(&self.summary());
+        // Stored events may have escapes in their links.
+        let forms =
+            [web_links::to_markdown, escape_markdown].map(|escape| self.summary_with(escape));
+        let stripped = forms
+            .iter()
+            .find_map(|summary| text.trim_end().strip_suffix(summary));
         stripped.unwrap_or(text).trim_end()
     }
 
@@ -241,6 +252,35 @@ mod tests {
             let text = event.with_summary("📅 Bring a diary");
             assert_eq!(event.with_summary(&text), text);
             assert_eq!(event.strip(&text), "📅 Bring a diary");
+        }
+    }
+
+    #[test]
+    fn a_link_in_the_place_stays_as_typed() {
+        for url in [
+            "https://meet.example/choir_2027",
+            "https://video.example/j/123?pwd=a_b&x=1",
+            "www.a.example/~b_c",
+        ] {
+            let event = event(&format!(
+                r#"{{"start":"2027-05-01","place":"*Call* {url}"}}"#
+            ))
+            .unwrap();
+            let item = Item::new(
+                crate::feed::model::ItemId([0; 10]),
+                0,
+                event.with_summary("Hi"),
+            );
+            let html = crate::feed::markdown::content_html(&item).replace("&amp;", "&");
+            assert!(
+                html.contains("*Call* <a") && html.contains(&format!("{url}\" rel")),
+                "{html}"
+            );
+            assert_eq!(event.strip(&item.text), "Hi");
+            assert_eq!(
+                event.strip(&format!("Hi\n\n{}", event.summary_with(escape_markdown))),
+                "Hi"
+            );
         }
     }
 

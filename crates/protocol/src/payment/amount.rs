@@ -15,17 +15,17 @@ pub struct Units(pub u128);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AmountError {
     /// Not a plain decimal number.
-    #[error("that isn't an amount: write a number like 0.5, without a currency or separators")]
+    #[error("that isn't an amount: write a number like 0.5")]
     Form,
     /// Zero or negative.
     #[error("the amount must be greater than zero")]
     NotPositive,
-    /// `1,000` is one in some countries and a thousand in others.
-    #[error(
-        "the amount is ambiguous: a comma before three digits can be a thousands separator or a \
-         decimal point; write 1000 or 1.0"
-    )]
-    Ambiguous,
+    /// `1,000` is one in some countries and a thousand in others. This is the larger reading.
+    #[error("the amount can mean {0} or {small}: write one of those", small = Units(u128::from(*.0)).format(3))]
+    Ambiguous(u32),
+    /// It names a currency other than the asset.
+    #[error("the amount names another currency than the asset that is sent")]
+    Currency,
     /// More decimals than the asset has.
     #[error("the amount has too many decimals: this asset has at most {0}")]
     Decimals(u8),
@@ -35,10 +35,21 @@ pub enum AmountError {
 }
 
 impl Units {
-    /// Parses a positive amount of an asset with so many decimals. The decimal separator is a
-    /// point or a comma; Arabic and Persian digits are accepted.
+    /// Parses a positive amount of an asset with so many decimals, as people write numbers in any country.
     pub fn parse(text: &str, decimals: u8) -> Result<Self, AmountError> {
-        let (whole, fraction) = split(text)?;
+        Self::of_asset(text, decimals, "")
+    }
+
+    /// The same for a text that may name the asset's symbol.
+    pub fn of_asset(text: &str, decimals: u8, symbol: &str) -> Result<Self, AmountError> {
+        let Typed {
+            whole,
+            fraction,
+            currency,
+        } = split(text, false)?;
+        if !currency.is_empty() && !currency.eq_ignore_ascii_case(symbol) {
+            return Err(AmountError::Currency);
+        }
         let padding = usize::from(decimals).checked_sub(fraction.len());
         let padding = "0".repeat(padding.ok_or(AmountError::Decimals(decimals))?);
         let units = format!("{whole}{fraction}{padding}").parse();
@@ -47,12 +58,12 @@ impl Units {
 
     /// Checks everything that [`parse`](Self::parse) can tell without knowing the asset.
     pub fn check(text: &str) -> Result<(), AmountError> {
-        split(text).map(drop)
+        split(text, false).map(drop)
     }
 
     /// Like [`check`](Self::check), for a language that writes a thousand as `1.000`.
     pub fn check_with_decimal_comma(text: &str) -> Result<(), AmountError> {
-        Self::check(&text.replace('.', ","))
+        split(text, true).map(drop)
     }
 
     /// The exact amount as a decimal number, without trailing zeros.
@@ -81,34 +92,86 @@ impl Units {
     }
 }
 
-/// The digits before and after the separator, the latter without trailing zeros.
-fn split(text: &str) -> Result<(String, String), AmountError> {
-    let text: String = text.trim().chars().map(to_ascii).collect();
-    let unsigned = text.strip_prefix(['-', '\u{2212}']);
-    let number = unsigned.unwrap_or(&text);
-    let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
-    let mut digits = whole.bytes().chain(fraction.bytes());
-    if whole.is_empty() && fraction.is_empty() || !digits.clone().all(|b| b.is_ascii_digit()) {
-        return Err(AmountError::Form);
-    }
-    if unsigned.is_some() || digits.all(|digit| digit == b'0') {
-        return Err(AmountError::NotPositive);
-    }
-    let leading = whole.trim_start_matches('0').len();
-    if number.contains(',') && fraction.len() == 3 && (1..=3).contains(&leading) {
-        return Err(AmountError::Ambiguous);
-    }
-    Ok((whole.to_owned(), fraction.trim_end_matches('0').to_owned()))
+/// An amount as it was typed.
+struct Typed {
+    whole: String,
+    /// Without trailing zeros.
+    fraction: String,
+    /// What stands before or after the number; may be empty.
+    currency: String,
 }
 
-fn to_ascii(c: char) -> char {
-    let zero = match c {
-        '\u{660}'..='\u{669}' => 0x660,
-        '\u{6f0}'..='\u{6f9}' => 0x6f0,
-        '\u{66b}' => return '.',
-        _ => return c,
+fn split(text: &str, has_decimal_comma: bool) -> Result<Typed, AmountError> {
+    let text = String::from_iter(text.chars().filter_map(to_ascii));
+    let is_sign = |c: char| c.is_alphabetic() || "$€£¥₹".contains(c);
+    let number = text.trim().trim_matches(is_sign);
+    let currency = text.trim().replacen(number, "", 1);
+    let unsigned = number.trim().strip_prefix('-');
+    let number = unsigned.unwrap_or(number).trim();
+    // The last mark is the decimal one, unless it occurs twice.
+    let last = number.rfind(['.', ',']).map(|at| number.split_at(at));
+    let (grouped, fraction) = last
+        .filter(|(before, rest)| !before.contains(&rest[..1]))
+        .unwrap_or((number, ""));
+    let (mark, fraction) = fraction.split_at(fraction.len().min(1));
+    let whole = ungrouped(grouped).ok_or(AmountError::Form)?;
+    let digits = whole.clone() + fraction;
+    if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err(AmountError::Form);
+    }
+    if unsigned.is_some() || digits.bytes().all(|digit| digit == b'0') {
+        return Err(AmountError::NotPositive);
+    }
+    let may_group = whole == grouped && (mark == "," || has_decimal_comma);
+    if may_group && fraction.len() == 3 && (1..=3).contains(&whole.trim_start_matches('0').len()) {
+        return Err(digits
+            .parse()
+            .map_or(AmountError::Form, AmountError::Ambiguous));
+    }
+    let fraction = fraction.trim_end_matches('0').to_owned();
+    Ok(Typed {
+        whole,
+        fraction,
+        currency,
+    })
+}
+
+/// The digits of a whole number whose groups have one kind of separator, and three digits or, as in India, two.
+fn ungrouped(text: &str) -> Option<String> {
+    let Some(mark) = text.chars().find(|c| " ',.".contains(*c)) else {
+        return Some(text.to_owned());
     };
-    char::from_digit(u32::from(c) - zero, 10).unwrap_or(c)
+    let lengths = Vec::from_iter(text.split(mark).map(str::len));
+    let [1..=3, ref middle @ .., 3] = lengths[..] else {
+        return None;
+    };
+    let is_regular = [2, 3]
+        .iter()
+        .any(|size| middle.iter().all(|length| length == size));
+    (is_regular && !text.starts_with('0')).then(|| text.replace(mark, ""))
+}
+
+/// The ASCII form of an Arabic, Persian, Devanagari or full-width digit. Anything else stays.
+#[must_use]
+pub fn ascii_digit(c: char) -> char {
+    let value = |zero: u32| char::from_digit(u32::from(c).checked_sub(zero)?, 10);
+    [0x660, 0x6f0, 0x966, 0xff10]
+        .into_iter()
+        .find_map(value)
+        .unwrap_or(c)
+}
+
+/// `None` for an invisible character.
+fn to_ascii(c: char) -> Option<char> {
+    Some(match c {
+        '\u{200b}'..='\u{200f}' | '\u{feff}' => return None,
+        '\u{66b}' | '．' | '。' => '.',
+        '，' | '、' => ',',
+        '’' | '\u{66c}' => '\'',
+        '−' => '-',
+        c if c.is_whitespace() => ' ',
+        c => ascii_digit(c),
+    })
 }
 
 impl fmt::Display for Units {
@@ -149,8 +212,20 @@ mod tests {
             ("1234,567", 1_234_567_000),
             ("0.000001000", 1),
             ("٠٫٥", 500_000),
+            ("1,000.50", 1_000_500_000),
+            ("1.000,50", 1_000_500_000),
+            ("1'000.50", 1_000_500_000),
+            ("1\u{202f}000,500", 1_000_500_000),
+            ("1 000", 1_000_000_000),
+            ("1,000,000", 1_000_000_000_000),
+            ("10,00,000", 1_000_000_000_000),
+            ("1.000.000", 1_000_000_000_000),
+            ("0.5 ETH", 500_000),
+            ("eth0.5", 500_000),
+            ("５．５", 5_500_000),
+            ("0。5", 500_000),
         ] {
-            assert_eq!(Units::parse(text, 6), Ok(Units(units)), "{text}");
+            assert_eq!(Units::of_asset(text, 6, "ETH"), Ok(Units(units)), "{text}");
         }
     }
 
@@ -158,13 +233,24 @@ mod tests {
     fn mistakes_are_named() {
         for (error, texts) in [
             (AmountError::NotPositive, &["0", "0,0", "-1", "−0.5"][..]),
-            (AmountError::Ambiguous, &["1,000", "12,500", "999,999"]),
+            (AmountError::Ambiguous(12_500), &["12,500", "12,500 ETH"]),
+            (AmountError::Currency, &["$5", "5 €", "5 USDC", "5k"]),
             (AmountError::Decimals(6), &["0.0000001"]),
             (AmountError::TooLarge, &[&"9".repeat(33)]),
             (
                 AmountError::Form,
                 &[
-                    "", ".", "+1", "1e3", "0x10", "1 000", "1,000.5", "$5", "NaN",
+                    "",
+                    ".",
+                    "+1",
+                    "1e3",
+                    "0x10",
+                    "1 00",
+                    "1,00.5",
+                    "1.2.3",
+                    "1,000.000,5",
+                    "0.500.000",
+                    "NaN",
                 ],
             ),
         ] {

@@ -7,7 +7,7 @@ mod request;
 mod tip;
 mod transfer;
 
-pub use amount::{AmountError, MAX_DECIMALS, Units};
+pub use amount::{AmountError, MAX_DECIMALS, Units, ascii_digit};
 pub use request::{PaymentRequest, RequestError};
 pub use tip::Tip;
 pub use transfer::{Transfer, TxHash, TxHashError};

@@ -114,6 +114,13 @@ fn number(text: &str) -> Option<Units> {
     match mantissa {
         "0" => Some(Units(0)),
         _ if mantissa.contains(',') => None,
+        _ if !mantissa
+            .replacen('.', "", 1)
+            .bytes()
+            .all(|byte| byte.is_ascii_digit()) =>
+        {
+            None
+        }
         _ => Units::parse(mantissa, exponent.parse().ok()?).ok(),
     }
 }

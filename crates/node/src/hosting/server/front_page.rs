@@ -21,11 +21,11 @@ use crate::{
     reading::read::ReadError,
 };
 
-/// The longest name, contact and rules, and the longest text of a request, in bytes.
-const NAME_BYTES: usize = 160;
-const CONTACT_BYTES: usize = 300;
-const RULES_BYTES: usize = 8_000;
-const MESSAGE_BYTES: usize = 1_000;
+/// The most characters of the name, the contact and the rules.
+const MAX_CHARS: [usize; 3] = [160, 300, 8_000];
+/// The longest name of a person, and the longest text of a request.
+const NAME_BYTES: usize = 320;
+const MESSAGE_BYTES: usize = 1_500;
 /// The longest answer to a request, which is a link or a pairing code.
 const ANSWER_BYTES: usize = 4_096;
 /// The most unanswered requests.
@@ -45,11 +45,11 @@ impl Document for FrontPage {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FrontPageChange {
-    /// One line of at most 160 bytes.
+    /// One line of at most 160 characters.
     pub name: Option<String>,
-    /// At most 8,000 bytes.
+    /// At most 8,000 characters.
     pub rules: Option<String>,
-    /// One line of at most 300 bytes.
+    /// One line of at most 300 characters.
     pub contact: Option<String>,
     /// Whether visitors can ask to join.
     pub ask_to_join: Option<bool>,
@@ -71,9 +71,11 @@ impl FrontPage {
                 .map_or(old.rules, |text| clean::text(&text).trim().to_owned()),
             ask_to_join: change.ask_to_join.unwrap_or(old.ask_to_join),
         };
-        if page.name.len() > NAME_BYTES
-            || page.contact.len() > CONTACT_BYTES
-            || page.rules.len() > RULES_BYTES
+        let lengths = [&page.name, &page.contact, &page.rules].map(|text| text.chars().count());
+        if lengths
+            .iter()
+            .zip(MAX_CHARS)
+            .any(|(length, most)| *length > most)
         {
             return Err(HostError::FrontPage);
         }

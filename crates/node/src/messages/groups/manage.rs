@@ -6,8 +6,8 @@ use ourspace_e2ee::{
     chat::MessageId,
     details::{Details, Event},
     group::{
-        Body, Content, Context, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME,
-        MAX_PICTURE, MAX_SEEN, Operation,
+        Body, Content, Context, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_PICTURE,
+        MAX_SEEN, NAME_CHARS, Operation,
     },
 };
 use ourspace_protocol::{account::Account, feed::clean, time::Millis};
@@ -368,13 +368,13 @@ impl Editor<'_> {
                 .and_then(|()| self.remove(account)),
             ChatChange::Admin(account, is_admin) => self.set_admin(account, is_admin),
             ChatChange::Owner(account) => self.hand_over(account),
-            ChatChange::Rename(name) => {
-                match clean::line(&name, usize::MAX).filter(|name| name.len() <= MAX_NAME) {
-                    Some(name) if name == self.group.name() => Ok(()),
-                    Some(name) => self.operate(Operation::Name { name }),
-                    None => Err(ChatError::Name),
+            ChatChange::Rename(name) => match clean::line(&name, usize::MAX) {
+                Some(name) if name == self.group.name() => Ok(()),
+                Some(name) if name.chars().count() <= NAME_CHARS => {
+                    self.operate(Operation::Name { name })
                 }
-            }
+                _ => Err(ChatError::Name),
+            },
             ChatChange::Picture(webp) => self.operate(Operation::Picture { webp }),
             ChatChange::Describe(text) => match clean::text(&text).trim() {
                 text if text.len() > MAX_DESCRIPTION => Err(ChatError::Description),

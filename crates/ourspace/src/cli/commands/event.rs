@@ -20,7 +20,7 @@ use crate::{
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
-  ourspace event create Rehearsal --start 2031-05-01T19:00 --end 2031-05-01T21:00 --place \"Town hall\"
+  ourspace event create Rehearsal --start \"2031-05-01 19:00-21:00\" --place \"Town hall\"
   ourspace event create \"Choir weekend\" --start 2031-06-07 --end 2031-06-08 --audience friends
   ourspace event answer k3qx going
   ourspace event ics k3qx > rehearsal.ics
@@ -98,7 +98,7 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Fields {
-    /// A local time such as 2031-05-01T19:00, a date for a whole day, or RFC 3339
+    /// A time such as "2031-05-01 19:00" or "1 May 2031 7-9pm", or a date for a whole day
     #[arg(long, value_name = "TIME")]
     start: Option<String>,
     /// When it ends, or its last day (empty for none)

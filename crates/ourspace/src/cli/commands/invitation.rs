@@ -252,9 +252,9 @@ fn lifetime(text: &str, context: &Context) -> Result<u64, Failure> {
     match (parse::seconds(text), parse::date(text)) {
         (Ok(seconds), _) => Ok(seconds.saturating_mul(1_000)),
         (_, Ok(date)) => Ok(date.saturating_sub(context.now()?)),
-        _ => Err(Failure::usage(
-            "--expires needs a duration such as 6h or 30d, or a date",
-        )),
+        (_, Err(why)) => Err(Failure::usage(format!(
+            "--expires needs a duration such as 6h or 30d, or a date: {why}"
+        ))),
     }
 }
 

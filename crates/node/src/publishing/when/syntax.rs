@@ -1,0 +1,513 @@
+//! The grammar of a typed time or span.
+//!
+//! ```text
+//! span  = point [ ("-" | "to") point ]
+//! point = [ date ] [ clock [ zone ] ] [ date ]
+//! ```
+
+use jiff::{
+    Span,
+    civil::{Date, Time},
+    tz::{Offset, TimeZone},
+};
+use ourspace_import::dates::{month_named, weekday_named};
+use ourspace_text::fold::plain_forms;
+
+use super::{Result, WhenError, unreadable};
+
+pub(super) const MAX_CHARS: usize = 160;
+const UNTIL: [&str; 7] = ["to", "until", "till", "bis", "hasta", "–", "~"];
+const BEFORE_CLOCK: [&str; 8] = ["t", "at", "from", "um", "von", "a las", "a la", "@"];
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Clock {
+    pub(super) time: Time,
+    /// Whether it is the midnight at the end of its date.
+    pub(super) is_end_of_day: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Point {
+    pub(super) date: Option<Date>,
+    pub(super) clock: Option<Clock>,
+    pub(super) zone: Option<TimeZone>,
+}
+
+/// A time of day as it is written.
+#[derive(Clone, Copy, Debug, Default)]
+struct Written {
+    hour: i8,
+    minute: i8,
+    /// With its nanoseconds.
+    second: Option<(i8, i32)>,
+    is_pm: Option<bool>,
+    /// Whether its hour has a leading zero, as only a 24-hour clock has.
+    is_padded: bool,
+    /// Whether it follows the `T` of ISO 8601.
+    is_iso: bool,
+}
+
+impl Written {
+    fn clock(self) -> Option<Clock> {
+        let hour = match self.is_pm {
+            Some(is_pm) if (1..=12).contains(&self.hour) => self.hour % 12 + 12 * i8::from(is_pm),
+            Some(is_pm) if is_pm != (self.hour > 12) => return None,
+            _ => self.hour,
+        };
+        let (second, nanosecond) = self.second.unwrap_or_default();
+        let is_end_of_day = (hour, self.minute, second) == (24, 0, 0);
+        // A leap second is clamped.
+        let second = if second == 60 { 59 } else { second };
+        let time = Time::new(
+            if is_end_of_day { 0 } else { hour },
+            self.minute,
+            second,
+            nanosecond,
+        );
+        Some(Clock {
+            time: time.ok()?,
+            is_end_of_day,
+        })
+    }
+
+    fn minutes(self) -> i32 {
+        self.clock().map_or(0, |clock| {
+            let hour = i32::from(clock.time.hour()) + 24 * i32::from(clock.is_end_of_day);
+            hour * 60 + i32::from(clock.time.minute())
+        })
+    }
+}
+
+#[derive(Default)]
+struct Parts {
+    date: Option<Date>,
+    written: Option<Written>,
+    zone: Option<TimeZone>,
+}
+
+/// The rest of a text in lower case. A method that finds nothing leaves it as it is.
+#[derive(Clone, Copy)]
+struct Scanner<'t> {
+    whole: &'t str,
+    rest: &'t str,
+    today: Date,
+}
+
+/// A start, and an end if the text has one.
+pub(super) fn span(text: &str, today: Date) -> Result<(Point, Option<Point>)> {
+    let whole = text.trim();
+    if whole.chars().count() > MAX_CHARS {
+        return Err(unreadable(text));
+    }
+    let plain = plain_forms(whole)
+        .to_lowercase()
+        .replace(['—', '−'], "–")
+        .replace('〜', "~");
+    let mut scanner = Scanner {
+        whole,
+        rest: &plain,
+        today,
+    };
+    let mut start = scanner.point()?;
+    let mut end = match scanner.word(&UNTIL) || scanner.word(&["-"]) {
+        true => Some(scanner.point()?),
+        false => None,
+    };
+    if !scanner.rest.trim_matches([' ', '.']).is_empty() {
+        return Err(unreadable(text));
+    }
+    if let Some(end) = &mut end
+        && (start.date.is_none() || end.date.is_none())
+        && let (Some(from), Some(to)) = (&mut start.written, &mut end.written)
+    {
+        share_half_of_day(whole, from, to)?;
+    }
+    let point = |Parts {
+                     date,
+                     written,
+                     zone,
+                 }| {
+        let clock = written.map(|one: Written| one.clock().ok_or_else(|| unreadable(text)));
+        Ok(Point {
+            date,
+            clock: clock.transpose()?,
+            zone,
+        })
+    };
+    Ok((point(start)?, end.map(point).transpose()?))
+}
+
+/// In `7-9pm` and `7pm-9`, both times are in the evening.
+fn share_half_of_day(text: &str, from: &mut Written, to: &mut Written) -> Result<()> {
+    let is_open =
+        |one: &Written| one.is_pm.is_none() && !one.is_padded && (1..=12).contains(&one.hour);
+    let crosses = (from.hour % 12, from.minute) > (to.hour % 12, to.minute);
+    match (from.is_pm, to.is_pm) {
+        (None, Some(is_pm)) if is_open(from) => from.is_pm = Some(is_pm != crosses),
+        (Some(is_pm), None) if is_open(to) => to.is_pm = Some(is_pm != crosses),
+        (None, None) if from.hour <= 12 && is_open(to) && to.minutes() < from.minutes() => {
+            let reading = |hour: i8| {
+                format!(
+                    "{:02}:{:02} to {hour:02}:{:02}",
+                    from.hour, from.minute, to.minute
+                )
+            };
+            return Err(WhenError::Ambiguous(
+                text.to_owned(),
+                reading(to.hour + 12),
+                reading(to.hour),
+            ));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// The offset in a whole text such as `+02:00`, `-0500` or `utc+2`.
+pub(super) fn offset(text: &str) -> Option<Offset> {
+    let mut scanner = Scanner {
+        whole: text,
+        rest: text,
+        today: Date::ZERO,
+    };
+    scanner.word(&["utc", "gmt"]);
+    scanner.offset().filter(|_| scanner.rest.is_empty())
+}
+
+impl<'t> Scanner<'t> {
+    fn attempt<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
+        let mut ahead = *self;
+        read(&mut ahead).inspect(|_| *self = ahead)
+    }
+
+    fn mark(&mut self, marks: &[char]) -> Option<char> {
+        let mark = self.rest.chars().next()?;
+        self.rest = self.rest.strip_prefix(marks)?;
+        Some(mark)
+    }
+
+    /// Skips spaces and one of these words, unless more letters follow it.
+    fn word(&mut self, words: &[&str]) -> bool {
+        let after = words.iter().find_map(|word| {
+            let after = self.rest.trim_start().strip_prefix(word)?;
+            let is_letter = |c: char| c.is_ascii_alphabetic();
+            (!word.ends_with(is_letter) || !after.starts_with(is_letter)).then_some(after)
+        });
+        after.inspect(|after| self.rest = after).is_some()
+    }
+
+    fn take(&mut self, matches: impl Fn(char) -> bool) -> &'t str {
+        let after = self.rest.trim_start_matches(matches);
+        let (taken, _) = self.rest.split_at(self.rest.len() - after.len());
+        self.rest = after;
+        taken
+    }
+
+    fn skip(&mut self, marks: &str) {
+        self.take(|c| marks.contains(c));
+    }
+
+    /// A number with so many digits.
+    fn number<T: std::str::FromStr>(
+        &mut self,
+        digits: std::ops::RangeInclusive<usize>,
+    ) -> Option<T> {
+        self.attempt(|s| {
+            Some(s.take(|c| c.is_ascii_digit()))
+                .filter(|all| digits.contains(&all.len()))?
+                .parse()
+                .ok()
+        })
+    }
+
+    fn point(&mut self) -> Result<Parts> {
+        let mut parts = Parts {
+            date: self.date()?,
+            ..Parts::default()
+        };
+        parts.written = self.attempt(|s| {
+            s.skip(" ,");
+            let is_iso = s.rest.starts_with('t');
+            s.word(&BEFORE_CLOCK);
+            s.clock().map(|one| Written { is_iso, ..one })
+        });
+        if let Some(written) = parts.written {
+            parts.zone = self.zone(written)?;
+            if parts.date.is_none() {
+                self.word(&[",", "on"]);
+                parts.date = self.date()?;
+            }
+        }
+        match parts.date.is_some() || parts.written.is_some() {
+            true => Ok(parts),
+            false => Err(unreadable(self.whole)),
+        }
+    }
+
+    fn date(&mut self) -> Result<Option<Date>> {
+        if let Some(date) = self.attempt(Self::bare_date) {
+            return date.map(Some);
+        }
+        let named = self.attempt(|s| {
+            s.skip(" ");
+            let weekday = weekday_named(s.take(char::is_alphabetic))?;
+            s.skip(".,");
+            Some((weekday, s.bare_date()?))
+        });
+        match named {
+            Some((weekday, Ok(date))) if date.weekday() != weekday => Err(WhenError::Weekday(date)),
+            named => named.map(|(_, date)| date).transpose(),
+        }
+    }
+
+    fn bare_date(&mut self) -> Option<Result<Date>> {
+        self.skip(" ");
+        for (word, days) in [("today", 0), ("tomorrow", 1)] {
+            if self.word(&[word]) {
+                return Some(Ok(self.today.saturating_add(Span::new().days(days))));
+            }
+        }
+        let parts = (self.attempt(Self::year_first).map(Ok))
+            .or_else(|| self.attempt(Self::year_last))
+            .or_else(|| self.attempt(Self::month_by_name))?;
+        let whole = self.whole;
+        Some(parts.and_then(|(year, month, day)| {
+            Date::new(year, month, day).map_err(|_| unreadable(whole))
+        }))
+    }
+
+    fn year_first(&mut self) -> Option<(i16, i8, i8)> {
+        if let Some(all) = self.number::<i32>(8..=8) {
+            return Some((
+                (all / 10_000) as i16,
+                (all / 100 % 100) as i8,
+                (all % 100) as i8,
+            ));
+        }
+        let year = self.number(4..=4)?;
+        self.mark(&['-', '/', '.', '年'])?;
+        let month = self.number(1..=2)?;
+        self.mark(&['-', '/', '.', '月'])?;
+        let day = self.number(1..=2)?;
+        self.skip("日");
+        Some((year, month, day))
+    }
+
+    /// With points the day comes first everywhere. With slashes or hyphens that depends on the country.
+    fn year_last(&mut self) -> Option<Result<(i16, i8, i8)>> {
+        let first: i8 = self.number(1..=2)?;
+        let mark = self.mark(&['.', '/', '-'])?;
+        let second: i8 = self.number(1..=2)?;
+        let year = self.attempt(|s| s.mark(&[mark]).and_then(|_| s.number::<i16>(4..=4)));
+        if year.is_none() && mark != '/' && !self.rest.starts_with(mark) {
+            // It is a time, or a span of hours.
+            return None;
+        }
+        let reading = |month, day| {
+            let date = Date::new(year.unwrap_or(2000), month, day).ok()?;
+            Some(
+                date.strftime(if year.is_some() {
+                    "%-d %B %Y"
+                } else {
+                    "%-d %B"
+                })
+                .to_string(),
+            )
+        };
+        let whole = self.whole.to_owned();
+        Some(
+            match (
+                reading(second, first),
+                reading(first, second).filter(|_| mark != '.'),
+                year,
+            ) {
+                (Some(one), Some(other), _) if one != other => {
+                    Err(WhenError::Ambiguous(whole, one, other))
+                }
+                (_, _, None) => Err(WhenError::NoYear(whole)),
+                (None, Some(_), Some(year)) => Ok((year, first, second)),
+                (_, _, Some(year)) => Ok((year, second, first)),
+            },
+        )
+    }
+
+    fn month_by_name(&mut self) -> Option<Result<(i16, i8, i8)>> {
+        let day_of = |s: &mut Self| {
+            let day = s.number::<i8>(1..=2).filter(|_| !s.rest.starts_with(':'))?;
+            s.word(&["st", "nd", "rd", "th"]);
+            Some(day)
+        };
+        let before = self.attempt(day_of);
+        self.word(&["of", "de"]);
+        self.skip(" .-");
+        let month = month_named(self.take(char::is_alphabetic))?;
+        self.skip(" .-");
+        let day = before.or_else(|| day_of(self))?;
+        self.word(&["de"]);
+        self.skip(" ,");
+        let year = self.number(4..=4);
+        Some(
+            year.map(|year| (year, month, day))
+                .ok_or_else(|| WhenError::NoYear(self.whole.to_owned())),
+        )
+    }
+
+    fn clock(&mut self) -> Option<Written> {
+        self.skip(" ");
+        for (word, hour) in [("noon", 12), ("midnight", 24)] {
+            if self.word(&[word]) {
+                return Some(Written {
+                    hour,
+                    is_pm: Some(true),
+                    ..Written::default()
+                });
+            }
+        }
+        let mut one = Written {
+            is_padded: self.rest.starts_with('0'),
+            ..Written::default()
+        };
+        let part = |s: &mut Self, marks: &[char]| {
+            s.attempt(|s| s.mark(marks).and_then(|_| s.number::<i8>(2..=2)))
+        };
+        if let Some(all) = self.number::<i32>(6..=6) {
+            (one.hour, one.minute, one.second) = (
+                (all / 10_000) as i8,
+                (all / 100 % 100) as i8,
+                Some(((all % 100) as i8, 0)),
+            );
+        } else if let Some(all) = self.number::<i16>(4..=4) {
+            (one.hour, one.minute) = ((all / 100) as i8, (all % 100) as i8);
+        } else {
+            one.hour = self.number(1..=2)?;
+            one.minute = part(self, &[':', '.', 'h', '時']).unwrap_or(0);
+            one.second = part(self, &[':']).map(|second| {
+                let fraction = self.attempt(|s| {
+                    s.mark(&['.', ','])
+                        .map(|_| s.take(|c| c.is_ascii_digit()))
+                        .filter(|all| !all.is_empty())
+                });
+                (
+                    second,
+                    format!("{:0<9.9}", fraction.unwrap_or_default())
+                        .parse()
+                        .unwrap_or(0),
+                )
+            });
+        }
+        if self.word(&["pm", "p.m.", "p. m.", "p.m"]) {
+            one.is_pm = Some(true);
+        } else if self.word(&["am", "a.m.", "a. m.", "a.m"]) {
+            one.is_pm = Some(false);
+        } else {
+            self.word(&["uhr", "h", "時", "分"]);
+        }
+        Some(one)
+    }
+
+    /// An offset that some place has.
+    fn offset(&mut self) -> Option<Offset> {
+        self.attempt(|s| {
+            let sign = if s.mark(&['+', '-', '–'])? == '+' {
+                1
+            } else {
+                -1
+            };
+            let (hours, minutes): (i32, i32) = match s.number::<i32>(4..=4) {
+                Some(all) => (all / 100, all % 100),
+                None => (
+                    s.number(1..=2)?,
+                    s.attempt(|s| s.mark(&[':']).and_then(|_| s.number(2..=2)))
+                        .unwrap_or(0),
+                ),
+            };
+            let is_real = (-12..=14).contains(&(sign * hours)) && minutes < 60;
+            Offset::from_seconds(sign * (hours * 3_600 + minutes * 60))
+                .ok()
+                .filter(|_| is_real)
+        })
+    }
+
+    fn zone(&mut self, clock: Written) -> Result<Option<TimeZone>> {
+        if self.rest.trim_start().starts_with('-') {
+            return self.offset_or_end(clock);
+        }
+        let mut ahead = *self;
+        ahead.skip(" ([");
+        let has_sign = ahead.rest.starts_with('+');
+        if !has_sign && (!ahead.rest.starts_with(char::is_alphabetic) || ahead.clone().word(&UNTIL))
+        {
+            return Ok(None);
+        }
+        let start = ahead.rest;
+        let letters = ahead.take(|c| c.is_ascii_alphabetic());
+        if ahead.rest.starts_with('/') {
+            ahead.take(|c| c.is_ascii_alphanumeric() || "/_+-".contains(c));
+        } else if ["", "utc", "gmt"].contains(&letters) {
+            ahead.offset();
+        }
+        let name = &start[..start.len() - ahead.rest.len()];
+        match super::zone(name) {
+            Ok(zone) => {
+                *self = ahead;
+                self.skip(")]");
+                self.skip_annotation();
+                Ok(Some(zone))
+            }
+            Err(error) if ahead.rest.trim_matches([')', ']']).is_empty() => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
+
+    /// Skips the name of a zone after its offset (RFC 9557).
+    fn skip_annotation(&mut self) {
+        if let Some((_, after)) = self
+            .rest
+            .strip_prefix('[')
+            .and_then(|rest| rest.split_once(']'))
+        {
+            self.rest = after;
+        }
+    }
+
+    /// A hyphen after a time starts an offset west of UTC, or else an end, which is left unread.
+    fn offset_or_end(&mut self, clock: Written) -> Result<Option<TimeZone>> {
+        let mut ahead = *self;
+        let is_apart = !ahead.take(|c| c == ' ').is_empty();
+        let Some(offset) = ahead.offset() else {
+            return Ok(None);
+        };
+        let digits = self.rest[..self.rest.len() - ahead.rest.len()].trim_start_matches([' ', '-']);
+        let is_alone = ahead.rest.is_empty() || ahead.rest.starts_with('[');
+        let has_end = ahead.clone().word(&UNTIL);
+        let is_offset_form =
+            digits.len() >= 4 || digits.len() == 2 && (clock.is_iso || clock.second.is_some());
+        if !is_offset_form || !is_alone && !has_end {
+            return Ok(None);
+        }
+        let is_later = -offset.seconds() / 60 > clock.minutes();
+        let is_offset = match () {
+            () if clock.second.is_some() || has_end || !ahead.rest.is_empty() => true,
+            () if clock.is_pm.is_some() && !is_apart
+                || digits.len() == 4 && digits.contains(':') =>
+            {
+                false
+            }
+            () if is_later && !is_apart && !clock.is_iso => false,
+            () if !is_later && is_apart => true,
+            () => {
+                let start = self
+                    .whole
+                    .rsplit_once('-')
+                    .map_or("", |(start, _)| start.trim_end());
+                let [span, zoned] = ["to ", "UTC-"].map(|link| format!("{start} {link}{digits}"));
+                return Err(WhenError::Ambiguous(self.whole.to_owned(), span, zoned));
+            }
+        };
+        if is_offset {
+            *self = ahead;
+            self.skip_annotation();
+        }
+        Ok(is_offset.then(|| offset.to_time_zone()))
+    }
+}
