@@ -1,5 +1,6 @@
 // What the pages do by themselves. Without this file everything still works, by forms and links.
-import "./dates.js";
+import "./local-time.js";
+import { fieldsOf, lock, send, showRefusal, watchForms } from "./forms.js";
 export const $ = (what, within = document) => within.querySelector(what);
 export const all = (what, within = document) => [...within.querySelectorAll(what)];
 // The path above the pages, which is empty except in the browser app.
@@ -15,6 +16,7 @@ export function say(text) {
 }
 // Why something did not work: where the node is not there, in the words of the page.
 export const why = (error) => (error instanceof TypeError && $("#away")?.textContent) || error.message;
+watchForms((error) => say(why(error)));
 
 // Puts something in the place of what was there. Whoever goes by keys goes on from where they were.
 export function replace(old, fresh) {
@@ -35,10 +37,9 @@ export function recount(old, fresh) {
 }
 
 // What a button has changed, or what one has come to: the node's answer stands in its place.
-async function swap(old, url, body) {
-  const headers = { "X-Part": "1" };
+async function swap(old, request) {
   try {
-    const answer = await fetch(url, body ? { method: "POST", headers, body } : { headers });
+    const answer = await request;
     const page = document.createElement("template");
     page.innerHTML = await answer.text();
     if (!answer.ok) throw new Error(page.content.textContent);
@@ -58,20 +59,19 @@ async function swap(old, url, body) {
 }
 document.addEventListener("submit", (event) => {
   const form = event.target;
-  const sure = form.dataset.swap;
-  if (sure === undefined) return;
+  if (form.dataset.swap === undefined) return;
   event.preventDefault();
   const old = form.closest("article") ?? form;
   const body = new URLSearchParams(new FormData(form, event.submitter));
   // It stays what somebody has passed on.
   if (old.dataset.by) body.set("by", old.dataset.by);
-  if (!sure || confirm(sure)) swap(old, form.action, body);
+  swap(old, send(form, body));
 });
 const coming = new IntersectionObserver((links) => {
   for (const { target, isIntersecting } of links) {
     if (!isIntersecting) continue;
     coming.unobserve(target);
-    swap(target.closest(".more"), target.href);
+    swap(target.closest(".more"), fetch(target.href, { headers: { "X-Part": "1" } }));
   }
 });
 export function ready(part) {
@@ -128,12 +128,10 @@ document.addEventListener("input", ({ target }) => edited.add(target.form));
 for (const form of all("form[data-stay]"))
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    const data = new FormData(form, event.submitter);
-    for (const time of all("[type=datetime-local]", form)) if (time.value) data.set(time.name, new Date(time.value).toISOString());
-    const body = form.enctype === "multipart/form-data" ? data : new URLSearchParams(data);
+    const data = fieldsOf(form, event.submitter);
     try {
-      const answer = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });
-      if (!answer.ok) return (await import("./field-error.js")).showError(form, await answer.text(), answer.headers.get("X-Fields") ?? "");
+      const answer = await send(form, data);
+      if (!answer.ok) return showRefusal(form, answer);
       if ("download" in form.dataset) return form.submit();
       if ("kept" in form.dataset) localStorage.removeItem("edit:" + location.pathname);
       // Loading the page again would discard what was typed into its other forms.
@@ -144,6 +142,7 @@ for (const form of all("form[data-stay]"))
         return say(form.dataset.stay);
       }
       if (form.dataset.stay) sessionStorage.setItem("saved", form.dataset.stay);
+      lock(form, true);
       location.assign(answer.url);
     } catch (error) {
       say(why(error));

@@ -1,4 +1,6 @@
 // A click on a post opens its thread, and Reply opens a composer inside the post.
+import { locale } from "./dates.js";
+
 const INTERACTIVE = "a, button, summary, form, audio, video, .chapters, .menu";
 /** @type {AbortController | undefined} */
 let open;
@@ -67,21 +69,9 @@ document.addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target instanceof Element && target.matches("[data-post]")) openThread(target);
 });
 
-// Buttons that ask first.
-document.addEventListener(
-  "submit",
-  (event) => {
-    const question = event.submitter?.dataset.sure;
-    if (!question || confirm(question)) return;
-    event.preventDefault();
-    event.stopPropagation();
-  },
-  true,
-);
-
 // Exact times, in the reader's time zone.
 /** @param {HTMLTimeElement} time */
-const exact = (time) => new Date(time.dateTime).toLocaleString(document.documentElement.lang, { dateStyle: "long", timeStyle: "short" });
+const exact = (time) => new Date(time.dateTime).toLocaleString(locale, { dateStyle: "long", timeStyle: "short" });
 document.addEventListener("pointerover", ({ target }) => {
   if (target instanceof HTMLTimeElement) target.title = exact(target);
 });
@@ -90,5 +80,3 @@ function localize() {
 }
 document.addEventListener("came", localize);
 localize();
-
-export {};

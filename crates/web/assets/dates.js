@@ -1,11 +1,13 @@
 // Shows dates and times in the browser's time zone, which the node may not know.
-const language = document.documentElement.lang === "en" ? "en-GB" : document.documentElement.lang;
+const language = document.documentElement.lang.split("-")[0];
+/** The browser's variety of the page's language, which decides the order of dates and the clock. */
+export const locale = navigator.languages.find((tag) => tag.split("-")[0] === language) ?? language;
 
 /** Shows the times of an event. An all-day one is on the same date everywhere. @param {HTMLTimeElement} time */
 function localizeRange(time) {
   /** @type {Intl.DateTimeFormatOptions} */
   const clock = time.dateTime.includes("T") ? { hour: "numeric", minute: "2-digit", timeZoneName: "short" } : { timeZone: "UTC" };
-  const format = new Intl.DateTimeFormat(language, {
+  const format = new Intl.DateTimeFormat(locale, {
     weekday: "short",
     day: "numeric",
     month: "short",
@@ -28,7 +30,7 @@ function localize(time) {
   const isLocal = !/\d{4}-\d\d/.test(text) && numbers.includes(String(date.getDate()));
   if (isLocal) return;
   const timeStyle = text.includes(":") ? "short" : undefined;
-  time.textContent = date.toLocaleString(language, { dateStyle: "medium", timeStyle, numberingSystem: "latn" });
+  time.textContent = date.toLocaleString(locale, { dateStyle: "medium", timeStyle, numberingSystem: "latn" });
   time.removeAttribute("dir");
 }
 

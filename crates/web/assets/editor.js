@@ -1,4 +1,5 @@
 // The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
+import { send as sendForm } from "./forms.js";
 import { root, say, why } from "./app.js";
 import { blocks, markdown, showImages } from "./editor-blocks.js";
 import { closeLeftPairs, closePairs, openPair } from "./editor-marks.js";
@@ -54,6 +55,9 @@ function insert(markdown) {
   changed();
 }
 
+/** Holds the key of the last save. An autosave must not lock the editor's own form. */
+const saves = document.createElement("form");
+
 /**
  * @param {string} action
  * @param {[string, File][]} files
@@ -62,10 +66,10 @@ async function send(action, files) {
   if (form.inert) return;
   const [body, sent] = [new FormData(), values()];
   form.inert = action === "publish";
-  for (const [name, value] of sent) body.set(name, name === "at" && value ? new Date(value).toISOString() : value);
+  for (const [name, value] of sent) body.set(name, value);
   for (const [name, file] of files) body.append(name, await copy(await decodable(file)));
   body.set("do", action);
-  const response = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });
+  const response = await sendForm(saves, body, { url: form.action });
   if (!response.ok) throw new Error(await response.text());
   const saved = await response.json();
   const isCurrent = String(sent) === String(values());
@@ -213,6 +217,6 @@ form.addEventListener("submit", (event) => {
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 
 const unsaved = JSON.parse(localStorage.getItem(backupKey()) ?? "[]");
-for (const [name, value] of unsaved) field(name).value = value;
+for (const [name, value] of unsaved) field(name).value = name === "at" ? value.slice(0, 16) : value;
 showImages(text, field("draft").value);
 if (unsaved.length) changed();

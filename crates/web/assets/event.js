@@ -1,35 +1,46 @@
 // An event's form: its times are in the browser's time zone, which the node may not know.
-export {};
+import { local, offsetFor } from "./local-time.js";
 
+const DAY_MS = 86_400_000;
 const form = /** @type {HTMLFormElement} */ (document.querySelector("#event"));
 
 /** @param {string} name */
 const input = (name) => /** @type {HTMLInputElement} */ (form.elements.namedItem(name));
-/** @param {number} number */
-const twoDigits = (number) => String(number).padStart(2, "0");
-/** The date and the time of day, as their inputs have them. @param {Date} at */
-const local = (at) => [
-  `${at.getFullYear()}-${twoDigits(at.getMonth() + 1)}-${twoDigits(at.getDate())}`,
-  `${twoDigits(at.getHours())}:${twoDigits(at.getMinutes())}`,
-];
-
-/** Sets the offset from UTC of the start or the end, and refuses a time that the clocks skip. @param {string} name */
-function update(name) {
-  const time = input(`${name}-time`);
-  const at = new Date(`${input(`${name}-date`).value || input("start-date").value}T${time.value}`);
-  const isValid = !Number.isNaN(at.getTime());
-  const minutes = Math.abs(at.getTimezoneOffset());
-  const offset = `${at.getTimezoneOffset() > 0 ? "-" : "+"}${twoDigits(Math.floor(minutes / 60))}:${twoDigits(minutes % 60)}`;
-  input(`${name}-offset`).value = isValid ? offset : "";
-  time.setCustomValidity(isValid && local(at)[1] !== time.value ? (form.dataset.skipped ?? "") : "");
+const [startDate, startTime, endDate, endTime] = ["start-date", "start-time", "end-date", "end-time"].map(input);
+/** A date and a time of day as a number, without any time zone. @param {string} date @param {string} time */
+const onClock = (date, time) => Date.parse(`${date}T${time || "00:00"}Z`);
+const split = (/** @type {number} */ clock) => new Date(clock).toISOString().slice(0, 16).split("T");
+/** An end without a date is the next such time. */
+function endDay() {
+  const start = onClock(startDate.value, "");
+  return endDate.value || (start >= 0 ? split(start + (endTime.value < startTime.value ? DAY_MS : 0))[0] : "");
 }
 
+/** @type {Record<string, Date>} */
+const stored = {};
 for (const { name, dataset } of form.querySelectorAll("fieldset")) {
-  if (dataset.stored?.includes("T")) [input(`${name}-date`).value, input(`${name}-time`).value] = local(new Date(dataset.stored));
+  if (!dataset.stored?.includes("T")) continue;
+  stored[name] = new Date(dataset.stored);
+  [input(`${name}-date`).value, input(`${name}-time`).value] = local(stored[name]).split("T");
 }
-// An end on the start's day follows the start to another day.
-if (input("end-time").value && input("end-date").value === input("start-date").value) input("end-date").value = "";
+if (endTime.value && endDate.value === startDate.value) endDate.value = "";
+input("end-before")?.remove();
 
-const updateAll = () => ["start", "end"].forEach(update);
-form.addEventListener("input", updateAll);
-updateAll();
+// A stored event's end moves with its start, until the user changes the end.
+const length = (endDate.value || endTime.value) && onClock(endDay(), endTime.value) - onClock(startDate.value, startTime.value);
+let movesEnd = length !== "";
+
+/** @param {EventTarget | null} [changed] */
+function update(changed) {
+  movesEnd &&= changed !== endDate && changed !== endTime;
+  const start = onClock(startDate.value, startTime.value);
+  if (movesEnd && changed && start >= 0 && !startTime.value === !endTime.value) {
+    const [date, time] = split(start + Number(length));
+    endDate.value &&= date;
+    endTime.value &&= time;
+  }
+  input("start-offset").value = offsetFor(startTime, `${startDate.value}T${startTime.value}`, stored.start);
+  input("end-offset").value = offsetFor(endTime, `${endDay()}T${endTime.value}`, stored.end);
+}
+form.addEventListener("input", ({ target }) => update(target));
+update();

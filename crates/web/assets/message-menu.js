@@ -1,9 +1,14 @@
 // The list of messages: local times, reactions, and the menu of each message.
+import { locale } from "./dates.js";
+import { send } from "./forms.js";
 import { copy, say, why } from "./app.js";
 
 export const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 const chat = find(".chat");
 const menu = /** @type {HTMLDialogElement} */ (find("#actions"));
+
+/** @type {Map<string, HTMLFormElement>} */
+const forms = new Map();
 
 /**
  * Posts to a path below the conversation, and returns whether that worked.
@@ -15,12 +20,10 @@ export async function post(path, fields, subject = "") {
   const body = fields instanceof FormData ? fields : new URLSearchParams(fields);
   try {
     const keepalive = body instanceof URLSearchParams && String(body).length < 30_000;
-    const response = await fetch(find("#send").getAttribute("action") + path, {
-      method: "POST",
-      headers: { "X-Part": "1" },
-      body,
-      keepalive,
-    });
+    // Each path has its own lock and key, so that the composer stays open.
+    const form = forms.get(path) ?? document.createElement("form");
+    forms.set(path, form);
+    const response = await send(form, body, { url: find("#send").getAttribute("action") + path, keepalive });
     if (!response.ok) throw new Error(await response.text());
     if (response.headers.has("X-Warning")) say(subject + (await response.text()));
     return true;
@@ -30,10 +33,9 @@ export async function post(path, fields, subject = "") {
   }
 }
 
-const language = navigator.languages.find((tag) => tag.startsWith(document.documentElement.lang)) ?? document.documentElement.lang;
 const [clock, calendar] = [
-  new Intl.DateTimeFormat(language, { timeStyle: "short" }),
-  new Intl.DateTimeFormat(language, { dateStyle: "full" }),
+  new Intl.DateTimeFormat(locale, { timeStyle: "short" }),
+  new Intl.DateTimeFormat(locale, { dateStyle: "full" }),
 ];
 
 // Shadow roots leave the markup as the node sent it, so that live updates see no difference.

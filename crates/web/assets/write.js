@@ -1,5 +1,6 @@
 // Writing: files by choosing, dropping and pasting, each with its description. They are sent while one
 // writes, and go on where they were after the page was loaded anew; the text is kept until it is published.
+import { send as sendForm } from "./forms.js";
 import { $, all, root, say, why } from "./app.js";
 import { continuesWord, pastedFiles, typedMention, withAddresses } from "./input.js";
 import { published } from "./live.js";
@@ -369,7 +370,6 @@ export function attach(composer, parent, signal) {
     body.set("text", written());
     body.delete("then");
     for (const next of threadTexts()) body.append("then", written(next));
-    if (body.get("at")) body.set("at", new Date(body.get("at")).toISOString());
     if (unwanted && text.value.includes(unwanted.replace("https://", ""))) body.set("no-card", "1");
     return body;
   }
@@ -385,6 +385,7 @@ export function attach(composer, parent, signal) {
       say(composer.dataset.ask);
       return bare.focus();
     }
+    if (button.disabled) return;
     button.disabled = true;
     const before = failed;
     await others();
@@ -394,14 +395,13 @@ export function attach(composer, parent, signal) {
     if (lost) say($("legend", lost.parentElement).textContent);
     if (lost || failed > before) return (button.disabled = false);
     try {
-      const headers = { "X-Part": "1" };
       // What is typed now would be in no draft.
       composer.inert = true;
       // A friends-only post can wait some seconds for the user's other devices.
       const slow = setTimeout(() => say(composer.dataset.posting), 1000);
       await preview(true).catch(() => {});
       const body = fields();
-      const answer = await fetch(composer.action, { method: "POST", headers, body }).finally(() => clearTimeout(slow));
+      const answer = await sendForm(composer, body).finally(() => clearTimeout(slow));
       if (!answer.ok) throw new Error(await answer.text());
       say("");
       if (audience && !isPrivate()) localStorage.setItem("posted-publicly", "1");

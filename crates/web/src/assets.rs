@@ -29,6 +29,12 @@ static FILES: &[(&str, &str, &[u8])] = &[
     ),
     #[cfg(not(target_family = "wasm"))]
     ("enter.js", JS, include_bytes!("../assets/enter.js")),
+    ("forms.js", JS, include_bytes!("../assets/forms.js")),
+    (
+        "local-time.js",
+        JS,
+        include_bytes!("../assets/local-time.js"),
+    ),
     ("event.js", JS, include_bytes!("../assets/event.js")),
     ("invite.js", JS, include_bytes!("../assets/invite.js")),
     ("inbox.js", JS, include_bytes!("../assets/inbox.js")),

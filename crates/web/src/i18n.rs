@@ -9,7 +9,7 @@ use std::{
 
 use axum::http::{HeaderMap, header::ACCEPT_LANGUAGE};
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
-use jiff::{Timestamp, tz::TimeZone};
+use jiff::Timestamp;
 use ourspace_protocol::time::Millis;
 use unic_langid::LanguageIdentifier;
 
@@ -92,7 +92,7 @@ const READER: [&str; 29] = [
 /// The `READER` messages as a JavaScript module, by language and key. `{x}` is a name placeholder.
 pub(crate) fn of_reader() -> String {
     let languages = ALL.iter().map(|language| {
-        let words = Locale(language);
+        let words = Locale(language, DateOrder::default());
         let texts = READER.iter().map(|key| (*key, words.x(key, "{x}")));
         let direction = ("dir", words.direction().to_owned());
         let texts: BTreeMap<&str, String> = texts.chain([direction]).collect();
@@ -129,7 +129,15 @@ numbers!(i32, u32, u64, usize);
 
 /// The translated messages of one language.
 #[derive(Clone, Copy)]
-pub(crate) struct Locale(&'static Language);
+pub(crate) struct Locale(&'static Language, DateOrder);
+
+/// Whether the browser's region writes the month before the day.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum DateOrder {
+    #[default]
+    DayFirst,
+    MonthFirst,
+}
 
 impl std::fmt::Debug for Locale {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -140,7 +148,9 @@ impl std::fmt::Debug for Locale {
 impl Locale {
     /// The locale for a language tag, if supported.
     pub(crate) fn of(tag: &str) -> Option<Self> {
-        ALL.iter().find(|one| one.tag == tag).map(Self)
+        ALL.iter()
+            .find(|one| one.tag == tag)
+            .map(|one| Self(one, DateOrder::default()))
     }
 
     /// Chooses a locale from `Accept-Language`.
@@ -153,13 +163,23 @@ impl Locale {
             let tag = tag.trim().split([';', '-']).next().unwrap_or_default();
             Self::of(&tag.to_ascii_lowercase())
         });
-        found.unwrap_or_else(Self::english)
+        let mut tags = wanted.unwrap_or_default().split([',', ';']).map(str::trim);
+        let order = match tags.find(|tag| tag.starts_with("en")) {
+            Some("en" | "en-US" | "en-CA" | "en-PH") => DateOrder::MonthFirst,
+            _ => DateOrder::DayFirst,
+        };
+        Self(found.unwrap_or_else(Self::english).0, order)
+    }
+
+    /// Another language in the same region.
+    pub(crate) fn switched_to(self, tag: &str) -> Option<Self> {
+        Self::of(tag).map(|other| Self(other.0, self.1))
     }
 
     pub(crate) fn english() -> Self {
         let first: &'static [Language] = &ALL;
         #[expect(clippy::indexing_slicing, reason = "English is always there")]
-        Self(&first[0])
+        Self(&first[0], DateOrder::default())
     }
 
     /// The tag and native name of every language.
@@ -200,6 +220,16 @@ impl Locale {
         let mut args = FluentArgs::new();
         args.set("x", FluentValue::from(name));
         self.say(key, Some(&args))
+    }
+
+    /// Formats a message with up to two texts, `$x` and `$y`.
+    pub(crate) fn with(self, key: &str, texts: &[String]) -> String {
+        self.say(
+            key,
+            Some(&FluentArgs::from_iter(
+                ["x", "y"].into_iter().zip(texts.iter().cloned()),
+            )),
+        )
     }
 
     fn say(self, key: &str, args: Option<&FluentArgs<'_>>) -> String {
@@ -250,7 +280,15 @@ impl Locale {
         args.set("day", part(8, 10).trim_start_matches('0').to_owned());
         args.set("month", self.t(&format!("month-{}", part(5, 7))));
         args.set("year", part(0, 4).to_owned());
-        self.say("time-day", Some(&args))
+        let is_month_first = self.tag() == "en" && self.1 == DateOrder::MonthFirst;
+        self.say(
+            if is_month_first {
+                "time-day-month-first"
+            } else {
+                "time-day"
+            },
+            Some(&args),
+        )
     }
 
     /// A size in the largest unit that fits.
@@ -273,11 +311,8 @@ impl Locale {
 
 /// An instant on this computer's clock. The browser app has no access to a time zone, and uses UTC.
 pub(crate) fn local_time(at: Millis) -> jiff::civil::DateTime {
-    let zone = match crate::ON_DESKTOP {
-        true => TimeZone::system(),
-        false => TimeZone::UTC,
-    };
-    zone.to_datetime(Timestamp::from_millisecond(at.cast_signed()).unwrap_or_default())
+    ourspace_node::publishing::when::system_zone()
+        .to_datetime(Timestamp::from_millisecond(at.cast_signed()).unwrap_or_default())
 }
 
 /// A language's messages by key, for the test that compares languages.

@@ -8,6 +8,7 @@ import WORDS from "./words.js";
 const $ = (what) => document.querySelector(what);
 const tags = navigator.languages.map((tag) => tag.split("-")[0]);
 const lang = tags.find((tag) => tag in WORDS) ?? "en";
+const locale = navigator.languages.find((tag) => tag.split("-")[0] === lang) ?? lang;
 const say = (key, name) => WORDS[lang]["reader-" + key].replace("{x}", () => name);
 Object.assign(document.documentElement, { lang, dir: WORDS[lang].dir });
 $("#state").textContent = say("checking");
@@ -90,7 +91,7 @@ function show(item) {
   const post = document.createElement("article");
   const when = document.createElement("time");
   when.dateTime = item.date_published;
-  when.textContent = new Date(item.date_published).toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" });
+  when.textContent = new Date(item.date_published).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" });
   const body = document.createElement("div");
   body.dir = "auto";
   if (item.language) body.lang = item.language;
@@ -127,7 +128,7 @@ try {
   showCounts(site, shown, WORDS[lang]).catch(() => {});
   showProfile(site, WORDS[lang]).catch(() => {});
   $("#state").className = "genuine";
-  $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" }));
+  $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" }));
   if (linked && !shown.post) Object.assign($("#state"), { className: "altered", textContent: say("no-post") });
   else $("#posts").append(...(linked ? [shown.post] : shown.items).map(show));
   offerPayment(account, document.title, WORDS[lang]);

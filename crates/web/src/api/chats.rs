@@ -117,7 +117,7 @@ pub(super) const ROUTES: &[Route] = &[
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewChat {
-    /// 1 to 160 bytes.
+    /// 1 to 80 characters.
     name: String,
     /// At most 49 addresses or names.
     #[serde(default)]
@@ -127,7 +127,7 @@ pub(super) struct NewChat {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Update {
-    /// 1 to 160 bytes.
+    /// 1 to 80 characters.
     name: Option<String>,
     /// An image in Base64; empty to remove the picture.
     picture: Option<String>,

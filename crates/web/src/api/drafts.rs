@@ -4,7 +4,7 @@ use ourspace_node::{
     api::Node,
     blog::articles::{ArticleError, Content},
 };
-use ourspace_protocol::time::{Millis, parse_rfc3339};
+use ourspace_protocol::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -174,8 +174,8 @@ fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Schedule { publish_at } = call.object()?;
     let at = publish_at.map(|at| {
-        parse_rfc3339(&at)
-            .ok_or_else(|| Problem::unreadable("`publish_at` must be an RFC 3339 timestamp"))
+        call.instant(&at)
+            .map_err(|error| Problem::unreadable(format!("`publish_at`: {error}")))
     });
     Answer::of(
         &node

@@ -212,8 +212,8 @@ pub(super) fn mutes(call: &ApiCall) -> Result<Answer, Problem> {
 pub(super) fn mute(call: &ApiCall) -> Result<Answer, Problem> {
     let form = call.object::<MuteRule>()?;
     let until = form.until.as_deref().map(|text| {
-        let at = ourspace_node::publishing::import::parse_date(text);
-        at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
+        call.instant(text)
+            .map_err(|error| Problem::unreadable(format!("`until`: {error}")))
     });
     let muted = target(&form)?;
     let until = until.transpose()?;

@@ -8,6 +8,7 @@ use ourspace_node::{
     api::{Composer, FollowTarget, FollowsError, PostDetails, PostOptions},
     foreign::Network,
     payments::warning::Warning,
+    publishing::when,
     publishing::{
         attach::Attacher,
         compose::{self, Edit, Key, Relation},
@@ -182,6 +183,14 @@ pub(super) struct Named {
 }
 
 impl ApiCall {
+    /// A time in a request. One without an offset is on the node's clock.
+    pub(super) fn instant(
+        &self,
+        text: &str,
+    ) -> Result<ourspace_protocol::time::Millis, when::WhenError> {
+        when::Reader::new(when::system_zone(), self.app.node.now()).instant(text)
+    }
+
     /// Parses the body as a JSON object. An empty body yields the default value.
     pub(super) fn sent<T: DeserializeOwned + Default>(&self) -> Result<T, Problem> {
         match self.body.trim_ascii_start().first() {
@@ -365,8 +374,9 @@ fn prepare(call: &ApiCall, draft: Draft) -> Result<Prepared<'_>, Problem> {
 pub(super) fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
     let Scheduled { at, mut post } = call.object()?;
-    let at = ourspace_protocol::time::parse_rfc3339(&at)
-        .ok_or_else(|| Problem::refused("`at` is not an RFC 3339 time"))?;
+    let at = call
+        .instant(&at)
+        .map_err(|error| Problem::refused(format!("`at`: {error}")))?;
     let mut uploads = Vec::new();
     let mut files = Vec::new();
     for file in std::mem::take(&mut post.files) {

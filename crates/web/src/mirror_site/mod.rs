@@ -14,7 +14,7 @@ use axum::{
     http::{HeaderValue, Method, StatusCode, header::VARY, request::Parts},
     response::Response,
 };
-use ourspace_node::api::{FindError, Found, HostedPage, HostedSites, Node};
+use ourspace_node::api::{FindError, Found, HostedPage, HostedSites, Invitations, Node};
 use ourspace_platform::task::spawn_blocking;
 use tokio::sync::Semaphore;
 
@@ -115,6 +115,7 @@ impl MirrorSite {
                 Some(app) => return Ok(reply::redirect(&format!("{app}?mirror={}", self.host))),
                 None => mirror::join(words, self.sites.downloads()),
             },
+            path if let Some(link) = repaired_join(path) => return Ok(reply::redirect(&link)),
             path if let Some(id) = path.strip_prefix("join/") => {
                 mirror::preview(self.node.home(), id, self.node.now())?
             }
@@ -176,4 +177,22 @@ impl MirrorSite {
         response.headers_mut().append(VARY, vary);
         response
     }
+}
+
+/// Where a short link belongs whose path some program has changed, or has put the secret into.
+fn repaired_join(path: &str) -> Option<String> {
+    const ORIGIN: &str = "https://mirror.invalid";
+    let url = format!("{ORIGIN}/{path}");
+    let own_path = |text: &str| {
+        Some(
+            Invitations::link_in(text)
+                .ok()?
+                .strip_prefix(ORIGIN)?
+                .to_owned(),
+        )
+    };
+    // Without a fragment of its own, a redirect keeps the one that the browser has not sent.
+    let bare = || own_path(&format!("{url}#{}", "a".repeat(26))).map(|_| "/join".to_owned());
+    path.starts_with(['j', 'J'])
+        .then(|| own_path(&url).or_else(bare))?
 }

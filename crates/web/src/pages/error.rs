@@ -33,13 +33,17 @@ use ourspace_node::people::friends::FriendError;
 pub(super) type PageResult = Result<Response, PageError>;
 
 /// An error from rendering a page or handling a form, with its HTTP status and message.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct PageError {
     status: StatusCode,
     /// The message. If empty, a generic one is shown.
     text: String,
     /// Key of the localized message, if there is one.
     key: Option<&'static str>,
+    /// The texts that this message names.
+    names: Vec<String>,
+    /// The form's field that it is about, if the key does not say.
+    field: &'static str,
 }
 
 impl PageError {
@@ -47,8 +51,7 @@ impl PageError {
     pub(super) fn absent() -> Self {
         Self {
             status: StatusCode::NOT_FOUND,
-            text: String::new(),
-            key: None,
+            ..Self::default()
         }
     }
 
@@ -57,7 +60,7 @@ impl PageError {
         Self {
             status: StatusCode::UNPROCESSABLE_ENTITY,
             text: why.to_string(),
-            key: None,
+            ..Self::default()
         }
     }
 
@@ -65,8 +68,8 @@ impl PageError {
     pub(super) fn known(key: &'static str) -> Self {
         Self {
             status: StatusCode::UNPROCESSABLE_ENTITY,
-            text: String::new(),
             key: Some(key),
+            ..Self::default()
         }
     }
 
@@ -93,6 +96,16 @@ impl PageError {
         Self { text, ..self }
     }
 
+    /// Gives the localized message the texts that it names.
+    pub(super) fn with(self, names: Vec<String>) -> Self {
+        Self { names, ..self }
+    }
+
+    /// Shows it beside a field.
+    pub(super) fn at(self, field: &'static str) -> Self {
+        Self { field, ..self }
+    }
+
     /// Uses the localized message for `key` if given, or else the error's own text.
     fn localized(error: &impl std::fmt::Display, key: Option<&'static str>) -> Self {
         key.map_or_else(|| Self::refused(error), Self::known)
@@ -103,15 +116,21 @@ impl PageError {
         tracing::error!(%error, "could not build a page");
         Self {
             status: StatusCode::INTERNAL_SERVER_ERROR,
-            text: String::new(),
-            key: None,
+            ..Self::default()
         }
     }
 
     /// The names of the form fields that it may be about, the likeliest first.
     pub(super) fn fields(&self) -> &'static str {
         match self.key.unwrap_or_default() {
-            "password-wrong" => "current password",
+            _ if !self.field.is_empty() => self.field,
+            "password-wrong" | "phrase-not-yours" => "current password",
+            "device-code-wrong" => "device",
+            "article-past" => "at",
+            "event-no-title" | "article-needs-title" => "title",
+            "event-past" => "start-date",
+            "event-ends-early" | "event-mixed" => "end-time",
+            "pay-recipient" => "to",
             "password-too-weak" => "password",
             "password-differs" => "again",
             "backups-no-folder" => "folder",
@@ -125,15 +144,47 @@ impl PageError {
 
     /// The status and the message to show.
     pub(super) fn said(self, words: Locale) -> (StatusCode, String) {
-        let text = match (self.key, self.text.is_empty(), self.status) {
-            (Some(key), true, _) => words.t(key),
-            (Some(key), false, _) => format!("{} ({})", words.t(key), self.text),
-            (None, false, _) => self.text,
+        let details = without_commands(&self.text);
+        let text = match (self.key, details.is_empty(), self.status) {
+            (Some(key), true, _) => words.with(key, &self.names),
+            (Some(key), false, _) => format!("{} ({details})", words.with(key, &self.names)),
+            (None, false, _) => details,
             (None, true, StatusCode::NOT_FOUND) => words.t("trouble-absent"),
+            (None, true, StatusCode::UNPROCESSABLE_ENTITY) => words.t("trouble-refused"),
             (None, true, _) => words.t("trouble-failed"),
         };
         (self.status, text)
     }
+}
+
+/// The node's message without its advice for the command line.
+pub(crate) fn without_commands(text: &str) -> String {
+    let is_command = |text: &str| {
+        text.contains("`ourspace")
+            || text
+                .split([' ', '`', '('])
+                .any(|word| word.len() > 2 && word.starts_with("--"))
+    };
+    let mut kept = String::new();
+    // An aside goes alone, and a clause with all that follows it.
+    for (index, part) in text.split(" (").enumerate() {
+        match part
+            .split_once(')')
+            .filter(|(aside, _)| index > 0 && is_command(aside))
+        {
+            Some((_, after)) => kept.push_str(after),
+            None => kept.extend([if index > 0 { " (" } else { "" }, part]),
+        }
+    }
+    let ends = kept
+        .match_indices([';', ':', ',', '.'])
+        .filter(|(at, _)| kept[at + 1..].starts_with(' '));
+    let starts = ends.map(|(at, _)| &kept[..at]).chain([&kept[..]]);
+    starts
+        .take_while(|start| !is_command(start))
+        .last()
+        .unwrap_or_default()
+        .to_owned()
 }
 
 /// Converts read errors, which are not the user's fault.
@@ -313,6 +364,7 @@ impl From<TargetError> for PageError {
                 Self::known("people-token-request").because(&to)
             }
             TargetError::Account(AccountError::Checksum) => Self::known("address-typo"),
+            TargetError::Invitation => Self::known("invitation-damaged"),
             TargetError::Onion(error) => Self::known("people-nobody").because(&error),
             _ => Self::known("people-nobody"),
         }
@@ -373,6 +425,31 @@ impl From<ArticleError> for PageError {
             ArticleError::Attach(error) => error.into(),
             ArticleError::Publish(error) => error.into(),
             error => Self::refused(error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_message_names_a_command_or_a_flag() {
+        for (text, shown) in [
+            (
+                "this list has no posts: import it with --follows",
+                "this list has no posts",
+            ),
+            (
+                "confirm your friends first (`ourspace friend confirm`)",
+                "confirm your friends first",
+            ),
+            (
+                "it is full (3 of 3), sorry; run `ourspace device revoke`, then retry",
+                "it is full (3 of 3), sorry",
+            ),
+            ("run `ourspace repair`", ""),
+            ("a -- b", "a -- b"),
+        ] {
+            assert_eq!(super::without_commands(text), shown);
         }
     }
 }

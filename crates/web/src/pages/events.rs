@@ -14,6 +14,7 @@ use ourspace_node::{
     publishing::{
         compose::{Key, Relation, as_typed},
         events::{EventChange, EventFieldError},
+        when::WhenError,
     },
 };
 use ourspace_protocol::{
@@ -60,13 +61,28 @@ impl From<EventError> for PageError {
             EventError::Over => "event-over",
             EventError::Canceled => "event-canceled",
             EventError::Field(EventFieldError::NoTitle) => "event-no-title",
-            EventError::Field(EventFieldError::Skipped(_)) => "event-skipped",
+            EventError::Field(EventFieldError::Start(error)) => {
+                return Self::from(error).at("start-time");
+            }
+            EventError::Field(EventFieldError::End(error)) => {
+                return Self::from(error).at("end-time");
+            }
             EventError::Field(EventFieldError::Invalid(InvalidEvent::EndsEarly)) => {
                 "event-ends-early"
             }
             EventError::Field(EventFieldError::Invalid(InvalidEvent::MixedTimes)) => "event-mixed",
             error => return Self::refused(error),
         })
+    }
+}
+
+impl From<WhenError> for PageError {
+    fn from(error: WhenError) -> Self {
+        match error {
+            WhenError::Skipped(_) => Self::known("event-skipped"),
+            WhenError::Ambiguous(_, one, other) => Self::known("ambiguous").with(vec![one, other]),
+            error => Self::refused(error),
+        }
     }
 }
 
@@ -105,6 +121,8 @@ struct Fields {
     /// The browser's offsets from UTC at those times. Without JavaScript, the node's time zone applies.
     start_offset: String,
     end_offset: String,
+    /// The end as the page has shown it. Without JavaScript, one that is unchanged moves with the start.
+    end_before: Option<String>,
     counts: Option<String>,
     audience: Option<String>,
     /// Identifies the form of a new event, which is posted once.
@@ -117,19 +135,18 @@ struct Fields {
 
 impl Fields {
     fn change(&self) -> EventChange {
+        // With seconds, an offset cannot be taken for an end.
         let join = |date: &str, time: &str, offset: &str| match time {
             "" => date.to_owned(),
-            time => format!("{date}T{time}{offset}"),
+            time if offset.is_empty() => format!("{date} {time}"),
+            time => format!("{date} {time}:00{offset}"),
         };
-        let end_date = match self.end_date.as_str() {
-            "" if !self.end_time.is_empty() => &self.start_date,
-            date => date,
-        };
+        let has_same_end = self.end_before == Some(format!("{} {}", self.end_date, self.end_time));
         EventChange {
             title: Some(self.title.clone()),
             text: Some(self.text.replace("\r\n", "\n")),
             start: Some(join(&self.start_date, &self.start_time, &self.start_offset)),
-            end: Some(join(end_date, &self.end_time, &self.end_offset)),
+            end: (!has_same_end).then(|| join(&self.end_date, &self.end_time, &self.end_offset)),
             place: Some(self.place.clone()),
             show_counts: Some(self.counts.is_some()),
             ..EventChange::default()

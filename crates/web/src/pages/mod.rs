@@ -60,6 +60,7 @@ mod name;
 mod navigation;
 pub(crate) mod network;
 mod notifications;
+mod once;
 mod password;
 mod pay;
 mod payment;
@@ -188,6 +189,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .fallback(absent)
         .method_not_allowed_fallback(elsewhere)
         .layer(DefaultBodyLimit::max(BODY))
+        .layer(middleware::from_fn_with_state(Arc::default(), once::guard))
         .layer(middleware::from_fn_with_state(
             app.auth.clone(),
             sign_in::guard,
@@ -204,6 +206,7 @@ pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
         .route("/network/public", post(network::share))
         .merge(open())
         .fallback(|| async { request::go("/") })
+        .layer(middleware::from_fn_with_state(Arc::default(), once::guard))
         .layer(middleware::from_fn_with_state(
             app.auth.clone(),
             sign_in::guard,

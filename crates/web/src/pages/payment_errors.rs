@@ -16,7 +16,10 @@ impl From<PayError> for PageError {
             PayError::Name(error) => error.into(),
             PayError::Chain(error) => error.into(),
             PayError::Unknown => Self::absent(),
-            PayError::Amount(error) => Self::known(amount_error(error)),
+            PayError::Amount(error) => {
+                let (key, readings) = amount_error(error);
+                Self::known(key).with(readings).at("amount")
+            }
             PayError::Recipient(why) | PayError::Moved(why) => {
                 Self::known("pay-recipient").because(&why)
             }

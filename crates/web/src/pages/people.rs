@@ -246,6 +246,9 @@ pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
 
 /// Follows or opens the target, or searches for a name, an email address or a phone number.
 pub(super) async fn follow(request: Arc<PageRequest>, Form(mut sent): Form<Whom>) -> PageResult {
+    if let Some(path) = super::invitation::path(&sent.whom)? {
+        return Ok(go(&path));
+    }
     let located = Box::pin(request.node().directory().locate(&sent.whom)).await?;
     if located.is_none() {
         // The browser app cannot read a home page, but can look up its domain.
@@ -263,9 +266,6 @@ pub(super) async fn follow(request: Arc<PageRequest>, Form(mut sent): Form<Whom>
 fn find(request: &PageRequest, sent: &Whom, located: Option<FollowTarget>) -> PageResult {
     if let Ok(Target::Item(account, id)) = unwrap_url(sent.whom.trim()).parse() {
         return Ok(go(&format!("/at/{account}/{id}")));
-    }
-    if let Some(path) = super::invitation::path(&sent.whom)? {
-        return Ok(go(&path));
     }
     let bare = Some(sent.whom.trim())
         .filter(|text| sent.look.is_some() && unwrap_url(text).starts_with("ourspace:0x"));

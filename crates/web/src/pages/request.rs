@@ -56,7 +56,7 @@ pub(super) const PART_HEADER: HeaderName = HeaderName::from_static("x-part");
 /// Response header that names the form fields which an error may be about.
 const FIELDS_HEADER: HeaderName = HeaderName::from_static("x-fields");
 /// Request header that distinguishes navigations from other fetches.
-const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
+pub(super) const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
 /// An authenticated request to the web app.
 pub(crate) struct PageRequest {
@@ -64,6 +64,8 @@ pub(crate) struct PageRequest {
     pub(super) words: Locale,
     /// Whether the request is for a fragment rather than a full page.
     pub(super) swaps: bool,
+    /// Whether a script has sent a form, and shows its error.
+    is_checked: bool,
     /// Whether the browser reports a navigation rather than a background refresh.
     pub(super) visits: bool,
     /// The node's current event position.
@@ -98,6 +100,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
             app: Arc::clone(app),
             words: Locale::wanted(&parts.headers),
             swaps: parts.headers.contains_key(PART_HEADER),
+            is_checked: parts.headers.contains_key(super::once::CHECK),
             visits: parts
                 .headers
                 .get(MODE)
@@ -223,28 +226,32 @@ impl PageRequest {
     fn error(&self, error: PageError) -> Response {
         let fields = error.fields();
         let (status, text) = error.said(self.words);
-        if self.swaps {
+        if self.swaps || self.is_checked {
             let kind = [
                 (CONTENT_TYPE, "text/plain; charset=utf-8"),
                 (FIELDS_HEADER, fields),
             ];
             return (status, kind, text).into_response();
         }
-        let page = self.trouble_page(text.clone()).unwrap_or(text);
+        let page = self.trouble_page(status, text.clone()).unwrap_or(text);
         let kind = [(CONTENT_TYPE, "text/html; charset=utf-8")];
         (status, kind, page).into_response()
     }
 
-    fn trouble_page(&self, text: String) -> Option<String> {
+    fn trouble_page(&self, status: StatusCode, text: String) -> Option<String> {
         let snapshot = self.snapshot().ok()?;
-        let title = self.words.t("trouble-title");
+        // An expected state is its own heading.
+        let (title, text) = match status.is_server_error() {
+            true => (self.words.t("trouble-title"), text),
+            false => (text, String::new()),
+        };
         let shell = self.shell(&self.view(&snapshot).ok()?, "", title).ok()?;
         let back = self.from.clone().filter(|from| from != "/");
         ErrorPage { shell, text, back }.render().ok()
     }
 
     fn chosen_words(&self) -> Option<Locale> {
-        Locale::of(&LANGUAGE.get(self.home()).ok()?)
+        self.words.switched_to(&LANGUAGE.get(self.home()).ok()?)
     }
 
     /// The store as pages show it.

@@ -54,6 +54,9 @@ struct Page {
 }
 
 pub(super) async fn search(request: Arc<PageRequest>, Query(params): Query<Params>) -> PageResult {
+    if let Some(path) = super::invitation::path(&params.q)? {
+        return Ok(go(&path));
+    }
     if params.from.is_none() {
         // A query that names no account is searched for as text.
         request.node().names().prefetch(&params.q).await.ok();

@@ -9,7 +9,9 @@ use std::{
 };
 
 use axum::extract::{Multipart, multipart::Field};
-use ourspace_protocol::{limits, time::parse_rfc3339};
+use jiff::tz::TimeZone;
+use ourspace_node::publishing::when::Reader;
+use ourspace_protocol::limits;
 
 use super::error::PageError;
 use crate::uploads::{self, Upload};
@@ -77,10 +79,8 @@ impl Form {
 
     /// The time in the field `at`. Without a script, it is in UTC.
     pub(super) fn time(&self) -> Result<u64, PageError> {
-        let at = self.text("at");
-        parse_rfc3339(at)
-            .or_else(|| parse_rfc3339(&format!("{at}:00Z")))
-            .ok_or_else(|| PageError::known("article-past"))
+        let at = Reader::new(TimeZone::UTC, 0).instant(self.text("at"));
+        at.map_err(|_| PageError::known("article-past"))
     }
 
     /// Removes the form's uploads after publishing.

@@ -54,7 +54,10 @@ pub(super) fn answer(files: &PublicFiles, query: &str, words: Locale) -> Bytes {
 /// Visitors are told nothing about the host's own problems.
 fn explain(error: &PayError, words: Locale) -> String {
     match error {
-        PayError::Amount(error) => words.t(amount_error(*error)),
+        PayError::Amount(error) => {
+            let (key, readings) = amount_error(*error);
+            words.with(key, &readings)
+        }
         PayError::Unaccepted(warning) => warning_text(words, warning),
         PayError::Chain(ChainsError::UnknownToken { .. }) => words.t("token-unknown"),
         _ => words.t("pay-recipient"),

@@ -4,7 +4,11 @@ use ourspace_node::{
     payments::{PaymentView, Status, warning::Warning},
     reading::read::ReadError,
 };
-use ourspace_protocol::{feed::model::Target, payment::AmountError, time::parse_rfc3339};
+use ourspace_protocol::{
+    feed::model::Target,
+    payment::{AmountError, Units},
+    time::parse_rfc3339,
+};
 
 use super::{View, person::Person};
 use crate::i18n::Locale;
@@ -60,14 +64,21 @@ impl View<'_> {
     }
 }
 
-/// The key of the message for a bad amount.
-pub(crate) fn amount_error(error: AmountError) -> &'static str {
-    match error {
+/// The key of the message for a bad amount, and the readings of an ambiguous one.
+pub(crate) fn amount_error(error: AmountError) -> (&'static str, Vec<String>) {
+    let key = match error {
         AmountError::Form | AmountError::TooLarge => "amount-wrong",
         AmountError::NotPositive => "amount-zero",
-        AmountError::Ambiguous => "amount-ambiguous",
+        AmountError::Ambiguous(large) => {
+            return (
+                "ambiguous",
+                vec![large.to_string(), Units(large.into()).format(3)],
+            );
+        }
+        AmountError::Currency => "amount-currency",
         AmountError::Decimals(_) => "amount-decimals",
-    }
+    };
+    (key, Vec::new())
 }
 
 pub(crate) fn status_text(words: Locale, status: Status) -> String {
