@@ -22,6 +22,7 @@ pub mod payments;
 pub mod recovery;
 pub mod signed;
 pub mod social;
+pub mod typed;
 pub mod web;
 
 /// A named fuzz target.
@@ -286,6 +287,10 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "stun",
         run: hosting::stun,
+    },
+    Target {
+        name: "when",
+        run: typed::time,
     },
 ];
 

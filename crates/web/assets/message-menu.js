@@ -33,10 +33,7 @@ export async function post(path, fields, subject = "") {
   }
 }
 
-const [clock, calendar] = [
-  new Intl.DateTimeFormat(locale, { timeStyle: "short" }),
-  new Intl.DateTimeFormat(locale, { dateStyle: "full" }),
-];
+const [clock, calendar] = [new Intl.DateTimeFormat(locale, { timeStyle: "short" }), new Intl.DateTimeFormat(locale, { dateStyle: "full" })];
 
 // Shadow roots leave the markup as the node sent it, so that live updates see no difference.
 function showTimes() {

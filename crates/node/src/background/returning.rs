@@ -40,7 +40,7 @@ impl Node {
             .watch_all(INTERVAL)
             .ignoring_messages();
         loop {
-            match self.run_job(Node::advance_return).await {
+            match self.run_job(Self::advance_return).await {
                 Some(Next::Never) => return returning::forget_key(self.home()),
                 Some(Next::At(time)) => watcher.wake_at(Some(time), self.now()),
                 next => watcher.retry_if(next.is_none()),

@@ -22,12 +22,10 @@ use ourspace_protocol::hash::sha256;
 
 use super::{
     BODY,
-    request::{MODE, broken},
+    request::{CHECK, MODE, broken},
 };
 
 const KEY: HeaderName = HeaderName::from_static("idempotency-key");
-/// Sent by a script that wants an error as text, and a redirect as a 204. It opens a page by sending the key again.
-pub(super) const CHECK: HeaderName = HeaderName::from_static("x-check");
 /// How many responses are kept, and for how long. Some show a secret.
 const MAX_KEPT: usize = 256;
 const LIFETIME: Duration = Duration::from_mins(10);

@@ -45,6 +45,8 @@ use crate::{
     view::{Person, View},
 };
 
+/// Sent by a script that wants an error as text, and a redirect as a 204. It opens a page by sending the key again.
+pub(super) const CHECK: HeaderName = HeaderName::from_static("x-check");
 /// The unit of media quotas in forms.
 pub(super) const GIGABYTE: u64 = 1_000_000_000;
 /// Cap on the unread notification count.
@@ -100,7 +102,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
             app: Arc::clone(app),
             words: Locale::wanted(&parts.headers),
             swaps: parts.headers.contains_key(PART_HEADER),
-            is_checked: parts.headers.contains_key(super::once::CHECK),
+            is_checked: parts.headers.contains_key(CHECK),
             visits: parts
                 .headers
                 .get(MODE)
