@@ -16,13 +16,13 @@ pub const IPFS_BOOTSTRAP: [&str; 7] = [
 ];
 
 /// Peers in the same DHT that other projects run and list in their software, as of mid-2026: Aleph,
-/// Peergos (two), Pinnable and 4EVERLAND.
+/// and two of Peergos, which also have IPv6.
 pub const INDEPENDENT_BOOTSTRAP: &[&str] = &[
     "/ip4/46.255.204.209/tcp/4001/p2p/12D3KooWHWNCn8t9NKQPBPZU61Fq6BoVw9XV37YsWTuMLwZXrEtj",
     "/ip4/172.104.143.23/tcp/4001/p2p/12D3KooWFv6ZcoUKyaDBB7nR5SQg6HpmEbDXad48WyFSyEk7xrSR",
     "/ip4/172.104.157.121/tcp/4001/p2p/QmVdFZgHnEgcedCS2G2ZNiEN59LuVrnRm7z3yXtEBv2XiF",
-    "/ip4/167.71.172.216/tcp/4001/p2p/12D3KooWBJY6ZVV8Tk8UDDFMEqWoxn89Xc8wnpm8uBFSR3ijDkui",
-    "/dnsaddr/node-1.ipfs.4everland.net/p2p/12D3KooWQ85aSCFwFkByr5e3pUCQeuheVhobVxGSSs1DrRQHGv1t",
+    "/ip6/2a01:7e01::f03c:92ff:fee5:154a/tcp/4001/p2p/12D3KooWFv6ZcoUKyaDBB7nR5SQg6HpmEbDXad48WyFSyEk7xrSR",
+    "/ip6/2a01:7e01::f03c:92ff:fe26:f671/tcp/4001/p2p/QmVdFZgHnEgcedCS2G2ZNiEN59LuVrnRm7z3yXtEBv2XiF",
 ];
 
 /// Options for [`Task::with_internet`](crate::Task::with_internet), all of them multiaddrs. The
@@ -114,4 +114,20 @@ pub struct Searched {
     pub found: usize,
     /// Those that are now connected and speak the OurSpace protocol.
     pub connected: usize,
+}
+
+#[cfg(test)]
+mod tests {
+    use libp2p::{Multiaddr, multiaddr::Protocol};
+
+    use super::INDEPENDENT_BOOTSTRAP;
+
+    #[test]
+    fn two_independent_hosts_have_ipv6() {
+        let addresses = INDEPENDENT_BOOTSTRAP
+            .iter()
+            .map(|text| text.parse::<Multiaddr>().unwrap());
+        let is_ipv6 = |address: &Multiaddr| matches!(address.iter().next(), Some(Protocol::Ip6(_)));
+        assert!(addresses.filter(is_ipv6).count() >= 2);
+    }
 }

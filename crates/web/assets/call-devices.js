@@ -3,16 +3,6 @@
 /** @param {MediaStream | undefined} stream */
 const stop = (stream) => stream?.getTracks().forEach((track) => track.stop());
 
-/** Plays a ring tone, if the browser allows sound, and returns the function that stops it. */
-export function ring() {
-  const context = new AudioContext();
-  const [tone, volume] = [new OscillatorNode(context, { frequency: 440 }), new GainNode(context, { gain: 0 })];
-  for (let second = 0; second < 70; second += 3) volume.gain.setTargetAtTime(0.1, second, 0.02).setTargetAtTime(0, second + 1, 0.02);
-  tone.connect(volume).connect(context.destination);
-  tone.start();
-  return () => void context.close();
-}
-
 export class Devices {
   tracks = { audio: true, video: false };
   /** @type {{audio?: MediaStream, video?: MediaStream}} */
@@ -22,11 +12,19 @@ export class Devices {
   #wakeLock;
   #keepAwake = () => void (this.#wakeLock = document.hidden ? undefined : navigator.wakeLock?.request().catch(() => {}));
 
-  /** @param {HTMLElement} panel */
+  #onVisibilityChange = () => {
+    this.#keepAwake();
+    // After an interruption, an iPhone's track can be silent though it is live.
+    if (!document.hidden) this.#reopenMicrophone();
+  };
+  #panel;
+
+  /** @param {HTMLElement} panel gets the event `microphonelost` if none is left */
   constructor(panel) {
+    this.#panel = panel;
     this.preview = /** @type {HTMLVideoElement} */ (panel.querySelector("video.own"));
     this.#keepAwake();
-    document.addEventListener("visibilitychange", this.#keepAwake);
+    document.addEventListener("visibilitychange", this.#onVisibilityChange);
   }
 
   /**
@@ -41,13 +39,29 @@ export class Devices {
   }
 
   async openMicrophone() {
-    return this.#open("audio", { channelCount: 1, echoCancellation: true, noiseSuppression: true });
+    const stream = await this.#open("audio", { channelCount: 1, echoCancellation: true, noiseSuppression: true });
+    for (const track of stream.getTracks()) {
+      track.enabled = this.tracks.audio;
+      track.onended = track.onunmute = () => this.#reopenMicrophone();
+    }
+    return stream;
+  }
+
+  /** Replaces the microphone of a running call, as when its headset is unplugged. */
+  #reopenMicrophone() {
+    if (this.isClosed || !this.streams.audio) return;
+    this.openMicrophone().catch(() => {
+      if (this.isClosed || this.streams.audio?.active) return;
+      this.tracks.audio = false;
+      this.#panel.dispatchEvent(new Event("microphonelost"));
+    });
   }
 
   /** @param {boolean} isOn */
   setMicrophone(isOn) {
     this.tracks.audio = isOn;
     for (const track of this.streams.audio?.getTracks() ?? []) track.enabled = isOn;
+    if (isOn && !this.streams.audio?.active) this.#reopenMicrophone();
   }
 
   /** @param {boolean} isOn */
@@ -63,7 +77,7 @@ export class Devices {
     this.isClosed = true;
     Object.values(this.streams).forEach(stop);
     this.preview.srcObject = null;
-    document.removeEventListener("visibilitychange", this.#keepAwake);
+    document.removeEventListener("visibilitychange", this.#onVisibilityChange);
     this.#wakeLock?.then((lock) => lock?.release());
   }
 }

@@ -64,6 +64,8 @@ export class Media extends Devices {
   );
   /** @type {AudioWorkletNode | undefined} */
   #worklet;
+  /** @type {MediaStreamAudioSourceNode | undefined} */
+  #source;
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #timer;
 
@@ -82,9 +84,11 @@ export class Media extends Devices {
   async openMicrophone() {
     const stream = await super.openMicrophone();
     await this.#context.audioWorklet.addModule(new URL("./call-audio.js", import.meta.url));
-    this.#worklet = new AudioWorkletNode(this.#context, "call", { outputChannelCount: [1] });
+    this.#worklet ??= new AudioWorkletNode(this.#context, "call", { outputChannelCount: [1] });
     this.#worklet.port.onmessage = ({ data }) => this.#timer && this.tracks.audio && this.send(data);
-    this.#context.createMediaStreamSource(stream).connect(this.#worklet).connect(this.#context.destination);
+    this.#source?.disconnect();
+    this.#source = this.#context.createMediaStreamSource(stream);
+    this.#source.connect(this.#worklet).connect(this.#context.destination);
     // Without a sound device, Firefox never resumes.
     const timeout = new Promise((_, reject) => setTimeout(() => reject(new DOMException("", "TimeoutError")), 10_000));
     await Promise.race([this.#context.resume(), timeout]);

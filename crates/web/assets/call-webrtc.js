@@ -64,6 +64,12 @@ export class Connection extends Devices {
     }
   }
 
+  async openMicrophone() {
+    const stream = await super.openMicrophone();
+    if (!this.isClosed) await this.#sendTracks();
+    return stream;
+  }
+
   /** @param {boolean} isOn */
   async setCamera(isOn) {
     await super.setCamera(isOn);

@@ -1,7 +1,7 @@
 // The call panel: it shows the node's state of the call, and sends the user's actions (spec 12.8).
-import { ring } from "./call-devices.js";
 import { Media } from "./call-media.js";
 import { Connection } from "./call-webrtc.js";
+import { ring } from "./ring-tone.js";
 
 /**
  * @typedef {object} Call
@@ -275,6 +275,7 @@ const actions = {
   },
 };
 panel.addEventListener("click", ({ target }) => actions[/** @type {HTMLElement} */ (target).closest("button")?.dataset.do ?? ""]?.());
+panel.addEventListener("microphonelost", () => changeTracks(() => void (problem = "no-microphone")));
 
 setInterval(() => {
   const seconds = call?.state === "active" && started ? Math.floor((Date.now() - started) / 1000) : 0;

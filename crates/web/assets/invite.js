@@ -1,5 +1,5 @@
 // An invitation for one friend works once, so the page gets a new one each time it is copied or shared.
-import { happened } from "./live.js";
+import { happened, printPage } from "./live.js";
 
 /** Tells the node that the shown link has left the page. */
 async function handOut() {
@@ -12,7 +12,7 @@ async function handOut() {
 
 document.addEventListener("click", ({ target }) => {
   if (!(target instanceof HTMLElement)) return;
-  if (target.matches("[data-print]")) print();
+  if (target.matches("[data-print]")) printPage();
   if (target.matches("#copy-invitation, [data-share]")) handOut();
 });
 document.addEventListener("copy", handOut);

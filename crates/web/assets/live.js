@@ -340,3 +340,11 @@ async function lost() {
 hear();
 document.addEventListener("visibilitychange", hear);
 addEventListener("pagehide", () => events?.close());
+
+// Safari postpones printing while anything loads, including the event stream.
+export function printPage() {
+  events?.close();
+  events = undefined;
+  for (const type of ["afterprint", "pointerdown"]) addEventListener(type, hear, { once: true });
+  print();
+}

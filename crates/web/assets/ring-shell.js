@@ -1,4 +1,6 @@
 // The browser app's counterpart of `ring.js`. It runs in the shell, because leaving a page in the frame must not end a call.
+import { allowAtFirstTap } from "./ring-tone.js";
+
 const BASE = new URL("../../messages/call/", import.meta.url);
 
 /** The call in progress, which a reload ends before the node can. The next start reports it. */
@@ -48,6 +50,7 @@ new EventSource(new URL("states", BASE)).onmessage = ({ data }) => {
 
 /** Makes the call buttons of a page work. @param {Document} page */
 export function attach(page) {
+  allowAtFirstTap(page);
   page.addEventListener("click", ({ target }) => {
     const { call: contact, name = "", video } = /** @type {HTMLElement} */ (target).dataset;
     if (contact) load().then((call) => call.place(contact, name, video !== undefined));

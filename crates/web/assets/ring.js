@@ -1,4 +1,6 @@
 // Keeps the call socket open, also in a background tab, and loads the call panel when it is needed.
+import { allowAtFirstTap } from "./ring-tone.js";
+
 const RETRY_MS = 3000;
 const CLOSED_FOR_GOOD = 1000;
 
@@ -32,6 +34,7 @@ connect();
 // An open socket would keep the page out of the back-forward cache. The retry reopens it.
 addEventListener("pagehide", () => socket.close(4000));
 
+allowAtFirstTap(document);
 document.addEventListener("click", ({ target }) => {
   const { call: contact, name = "", video } = /** @type {HTMLElement} */ (target).dataset;
   if (contact) attempt.then(load).then((call) => call.place(contact, name, video !== undefined));

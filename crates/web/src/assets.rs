@@ -121,6 +121,7 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/call-webrtc.js"),
     ),
+    ("ring-tone.js", JS, include_bytes!("../assets/ring-tone.js")),
     ("call.js", JS, include_bytes!("../assets/call.js")),
     (
         "call-media.js",

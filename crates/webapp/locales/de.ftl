@@ -14,6 +14,7 @@ skip = Ohne die Einladung fortfahren
 stay = Trotzdem hier fortfahren
 inApp = Diese Seite ist in einer anderen App geöffnet, in der dein Konto verloren ginge. Wähle in ihrem Menü „Im Browser öffnen“ oder kopiere den Link in deinen Browser.
 homeScreen = Tippe auf Teilen, dann auf „Zum Home-Bildschirm“, und öffne OurSpace von dort. Fragt es nach einer Einladung, füge diesen Link ein. In Safari selbst werden deine Daten nach einer Woche ohne Besuch gelöscht.
+dock = Wähle Ablage, dann „Zum Dock hinzufügen“, und öffne OurSpace von dort, oder nimm einen anderen Browser. Fragt es nach einer Einladung, füge diesen Link ein. In Safari selbst werden deine Daten nach einer Woche ohne Besuch gelöscht.
 otherTab = OurSpace ist in einem anderen Tab geöffnet.
 useHere = Hier verwenden
 insecure = Öffne diese Seite in einem eigenen Tab, unter einer Adresse, die mit https beginnt.

@@ -14,6 +14,7 @@ skip = Continue without the invitation
 stay = Continue here anyway
 inApp = This page is open inside another app, where your account would get lost. Choose "Open in browser" from its menu, or copy the link into your browser.
 homeScreen = Tap Share, then "Add to Home Screen", and open OurSpace from there. If it asks for an invitation, paste this link. In Safari itself, your data is deleted after a week without a visit.
+dock = Choose File, then "Add to Dock", and open OurSpace from there, or use another browser. If it asks for an invitation, paste this link. In Safari itself, your data is deleted after a week without a visit.
 otherTab = OurSpace is open in another tab.
 useHere = Use here
 insecure = Open this page in a tab of its own, at an address that starts with https.

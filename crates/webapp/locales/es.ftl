@@ -14,6 +14,7 @@ skip = Continuar sin la invitación
 stay = Continuar aquí de todos modos
 inApp = Esta página está abierta dentro de otra app, donde tu cuenta se perdería. Elige «Abrir en el navegador» en su menú, o copia el enlace en tu navegador.
 homeScreen = Toca Compartir, luego «Añadir a pantalla de inicio», y abre OurSpace desde ahí. Si pide una invitación, pega este enlace. En Safari, tus datos se borran tras una semana sin visitas.
+dock = Elige Archivo, luego «Añadir al Dock», y abre OurSpace desde ahí, o usa otro navegador. Si pide una invitación, pega este enlace. En Safari, tus datos se borran tras una semana sin visitas.
 otherTab = OurSpace está abierto en otra pestaña.
 useHere = Usar aquí
 insecure = Abre esta página en su propia pestaña, con una dirección que empiece por https.

@@ -57,9 +57,11 @@ export async function openShortLink() {
 export async function checkBrowser() {
   showInviter(location.hash.slice(1));
   const isInApp = IN_APP.test(navigator.userAgent) || IN_APP_GLOBALS.some((name) => name in window);
-  const isSafariTab = "standalone" in navigator && !navigator.standalone && navigator.maxTouchPoints;
+  const isApple = "standalone" in navigator || (navigator.vendor.startsWith("Apple") && navigator.platform === "MacIntel");
+  const isInstalled = ("standalone" in navigator && navigator.standalone) || matchMedia("(display-mode: standalone)").matches;
+  const isSafariTab = isApple && !isInstalled;
   if (!isInApp && !isSafariTab) return;
-  const ignored = show(text(isInApp ? "inApp" : "homeScreen"), ["stay"]);
+  const ignored = show(text(isInApp ? "inApp" : navigator.maxTouchPoints ? "homeScreen" : "dock"), ["stay"]);
   const copy = button(
     "copy",
     () =>

@@ -158,10 +158,15 @@ test("a full quota refuses a post, and loses nothing", async (t) => {
 
 test("a browser that cannot keep an account is told why", async (t) => {
   const { url } = await staticHost(t);
+  const macSafari = () => {
+    for (const [name, value] of Object.entries({ vendor: "Apple Computer, Inc.", platform: "MacIntel", maxTouchPoints: 0 }))
+      Object.defineProperty(navigator, name, { value });
+  };
   for (const [script, message, options] of [
     ["delete globalThis.WebAssembly", "Lockdown Mode"],
     ["navigator.storage.getDirectory = () => Promise.reject()", "privaten Tab", { locale: "de-AT" }],
     ["navigator.standalone = false", "Add to Home Screen"],
+    [macSafari, "Add to Dock"],
     ["", "inside another app", { userAgent: "Mozilla/5.0 (Linux; Android 14; wv) Instagram" }],
     ["", "inside another app", { userAgent: "Mozilla/5.0 (Linux; Android 14) Chrome/140 WA4A/2.26" }],
     ["", "inside another app", { userAgent: "Mozilla/5.0 (iPhone) Safari/604.1 [WAiOS/2.26]" }],

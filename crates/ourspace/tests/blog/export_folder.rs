@@ -85,7 +85,8 @@ fn the_podcast_feed_has_what_directories_require() {
     shell
         .run(&["profile", "--avatar", avatar, "--lang", "en"])
         .ok();
-    assert_eq!(shell.json(&export).get("warnings"), None);
+    let wav = "Apple Podcasts lists only MP3, M4A, MP4, M4V and MOV files, and will leave out 1 of your episodes";
+    assert_eq!(shell.json(&export)["warnings"], json!([wav]));
     shell.run(&["verify", "site"]).ok();
     let read = |path: &str| fs::read(shell.folder().join("site").join(path)).unwrap();
     assert!(

@@ -23,10 +23,22 @@ function isGreen(pixels) {
   assert.ok(red < 40 && green > 100 && blue < 40, `color ${[red, green, blue]}`);
 }
 
-// A call rings on any page. It is missed, and the next one is declined.
+// A call rings on any page. It is missed, and the next one is declined. Safari only sounds a context that a tap has started.
+await bea.evaluate(() => {
+  window.AudioContext = class extends AudioContext {
+    isFromTap = window.event?.type === "click";
+  };
+  const start = OscillatorNode.prototype.start;
+  OscillatorNode.prototype.start = function () {
+    window.ringsFromTap = this.context.isFromTap;
+    start.call(this);
+  };
+  document.body.click();
+});
 await ada.go(`/messages/${job.bea.account}`);
 await ada.button("Voice call");
 await bea.says("Incoming call");
+assert.equal(await bea.evaluate(() => window.ringsFromTap), true);
 await inspect(bea, "ringing");
 await ada.button("Hang up");
 await bea.says("Missed call");
@@ -81,6 +93,22 @@ await ada.button("Turn camera on");
 await bea.waitForFunction((count) => window.seen.received[1] > count + 5, stopped, { polling: 100 });
 assert.equal(await bea.locator("#call canvas").evaluate((canvas) => (canvas.width / canvas.height).toFixed(1)), "1.8");
 isGreen(await picture(bea));
+await bea.button("Unmute");
+await hears(ada, (await ada.seen()).speaker.length + 2);
+
+// A headset is unplugged, and the next microphone takes over. Without one, both sides are told.
+const unplug = (page) =>
+  page.evaluate(() => {
+    window.microphone.stop();
+    window.microphone.dispatchEvent(new Event("ended"));
+  });
+await unplug(bea);
+await hears(ada, (await ada.seen()).speaker.length + 2);
+await bea.evaluate(() => (navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("", "NotFoundError"))));
+await unplug(bea);
+await bea.says("The microphone is not available");
+await ada.says("Their microphone is muted");
+await bea.evaluate(() => delete navigator.mediaDevices.getUserMedia);
 await bea.button("Unmute");
 await hears(ada, (await ada.seen()).speaker.length + 2);
 await bea.button("Hang up");

@@ -78,5 +78,27 @@ await bob.setViewportSize({ width: 390, height: 844 });
 assert.ok(await bob.locator(".post .lock").evaluate((label) => label.scrollWidth <= label.clientWidth));
 await go(bob, "/invite");
 await inspect(bob, "invite");
+
+// Safari prints only once no event stream is open.
+await bob.addInitScript(() => {
+  const streams = [];
+  window.EventSource = class extends EventSource {
+    constructor(url) {
+      super(url);
+      streams.push(this);
+    }
+  };
+  window.openStreams = () => streams.filter((one) => one.readyState !== EventSource.CLOSED).length;
+  window.print = () => (window.streamsAtPrint = window.openStreams());
+});
+await go(bob, "/invite");
+await bob.click("#new-link summary");
+await bob.click("#new-link button");
+await bob.locator("[data-print]").waitFor();
+await bob.waitForFunction(() => window.openStreams() === 1);
+await press(bob, "Print a poster");
+assert.equal(await bob.evaluate(() => window.streamsAtPrint), 0);
+assert.equal(await bob.evaluate(() => dispatchEvent(new Event("afterprint")) && window.openStreams()), 1);
+
 await browser.close();
 console.log(JSON.stringify({ complaints }));

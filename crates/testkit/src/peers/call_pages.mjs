@@ -26,6 +26,7 @@ function probe() {
   delete window.RTCPeerConnection;
   const seen = (window.seen = { microphone: [], speaker: [], sent: [0, 0], received: [0, 0], drawn: 0 });
   const connect = AudioNode.prototype.connect;
+  const speakers = new WeakSet();
   function listen(node, tones) {
     const analyser = new AnalyserNode(node.context, { fftSize: 512 });
     const samples = new Float32Array(512);
@@ -42,8 +43,14 @@ function probe() {
     }, 5);
   }
   AudioNode.prototype.connect = function (target) {
-    if (this instanceof MediaStreamAudioSourceNode) listen(this, seen.microphone);
-    if (this instanceof AudioWorkletNode) listen(this, seen.speaker);
+    if (this instanceof MediaStreamAudioSourceNode) {
+      [window.microphone] = this.mediaStream.getTracks();
+      listen(this, seen.microphone);
+    }
+    if (this instanceof AudioWorkletNode && !speakers.has(this)) {
+      speakers.add(this);
+      listen(this, seen.speaker);
+    }
     return connect.call(this, target);
   };
   const count = (counts, data) => typeof data === "string" || counts[new Uint8Array(data)[0] - 1]++;

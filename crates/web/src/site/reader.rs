@@ -55,3 +55,12 @@ pub(super) fn part(name: &str) -> Option<(&'static str, Bytes)> {
     let found = FILES.iter().find(|(own, _)| *own == name);
     found.map(|(name, bytes)| (*name, Bytes::from_static(bytes)))
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_colors_need_no_function_that_safari_16_lacks() {
+        let (_, css) = super::part("reader.css").unwrap();
+        assert!(!String::from_utf8_lossy(&css).contains("light-dark("));
+    }
+}

@@ -26,6 +26,8 @@ use super::error::BaseUrl;
 pub(crate) const COVERS: &str = ".well-known/podcast/";
 /// The most episodes, as many as Apple Podcasts shows.
 const EPISODES: usize = 2_000;
+/// The files that Apple Podcasts accepts.
+const APPLE_ENDINGS: [&str; 5] = [".mp3", ".m4a", ".mp4", ".m4v", ".mov"];
 /// The top-level categories of Apple Podcasts, which other directories use too.
 const CATEGORIES: [&str; 19] = [
     "Society & Culture",
@@ -189,12 +191,26 @@ pub(crate) fn episodes(feed: &dyn FeedState) -> Result<Vec<Item>, TreeError> {
     Ok(found)
 }
 
-/// What the profile lacks for a podcast directory.
-pub(super) fn warning(feed: &dyn FeedState) -> Result<Option<String>, TreeError> {
+/// What a podcast directory would object to.
+pub(super) fn warnings(feed: &dyn FeedState) -> Result<Vec<String>, TreeError> {
+    let mut warnings = Vec::new();
     let profile = feed.profile()?;
-    let lacks = profile.avatar.value.is_none() || profile.language.value.is_none();
-    let text = "podcast directories require a cover and a language: set an avatar and a language with `ourspace profile`";
-    Ok(lacks.then(|| text.to_owned()))
+    if profile.avatar.value.is_none() || profile.language.value.is_none() {
+        let text = "podcast directories require a cover and a language: set an avatar and a language with `ourspace profile`";
+        warnings.push(text.to_owned());
+    }
+    let is_unlisted = |item: &&Item| {
+        let mut paths = item.attachments.iter().map(|one| &one.file.path);
+        let path = paths.find(|path| is_episode_path(path));
+        path.is_some_and(|path| !APPLE_ENDINGS.iter().any(|ending| path.ends_with(ending)))
+    };
+    let unlisted = episodes(feed)?.iter().filter(is_unlisted).count();
+    if unlisted > 0 {
+        warnings.push(format!(
+            "Apple Podcasts lists only MP3, M4A, MP4, M4V and MOV files, and will leave out {unlisted} of your episodes"
+        ));
+    }
+    Ok(warnings)
 }
 
 /// What `podcast.xml` says beside the feed.

@@ -111,7 +111,7 @@ pub fn export_with(
     )?;
     let mut warnings = host_limits(export.lists.wanted, export.seen.largest);
     if options.base.is_some() && export.seen.has_episodes {
-        warnings.extend(podcast::warning(&reader.feed(account)?)?);
+        warnings.extend(podcast::warnings(&reader.feed(account)?)?);
     }
     let exported = export.done;
     Ok(ExportReport { exported, warnings })
