@@ -57,7 +57,7 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
 
 /// Message keys of the public web page, which verifies a feed in the visitor's browser. Its hosts
 /// cannot negotiate a language, so it ships with all of them.
-const READER: [&str; 29] = [
+const READER: [&str; 30] = [
     "reader-no-post",
     "posts",
     "follows",
@@ -82,6 +82,7 @@ const READER: [&str; 29] = [
     "pay-final",
     "pay-open-wallet",
     "pay-qr",
+    "pay-qr-check",
     "pay-rejected",
     "pay-review",
     "pay-with-wallet",

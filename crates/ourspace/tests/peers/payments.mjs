@@ -59,8 +59,8 @@ async function open(url) {
 const shows = (page, text) => page.getByText(text).first().waitFor();
 const press = (page, name) => page.getByRole("button", { name }).first().click();
 
-// The request in a QR code, read from a screenshot.
-async function scan(page, selector) {
+// The text of a QR code, read from a screenshot.
+async function scanText(page, selector) {
   const png = await page.locator(selector).screenshot();
   const { data, width, height } = await page.evaluate(
     async (bytes) => {
@@ -71,7 +71,10 @@ async function scan(page, selector) {
     },
     [...png],
   );
-  const request = eip681.parse(jsQR(Uint8ClampedArray.from(data), width, height).data);
+  return jsQR(Uint8ClampedArray.from(data), width, height).data;
+}
+async function scan(page, selector) {
+  const request = eip681.parse(await scanText(page, selector));
   assert(viem.isAddress(request.target_address, { strict: true }));
   return request;
 }
@@ -162,7 +165,10 @@ await shows(bea, /^Confirmed$/);
 await bea.go("/pay?to=ada.example");
 await review(bea, "7", "TUSD");
 await bea.getByText("Pay with a phone wallet").click();
-await bea.fill("#hash", await payScanned(await scan(bea, ".qr")));
+// A scanner could take a token's contract for the recipient, so only the link names it.
+assert.equal(await scanText(bea, ".qr"), job.account);
+const link = await bea.getByRole("link", { name: "Open in wallet app" }).getAttribute("href");
+await bea.fill("#hash", await payScanned(eip681.parse(link)));
 await press(bea, "Save");
 await shows(bea, /^Confirmed$/);
 await bea.go("/payments");
@@ -184,6 +190,7 @@ await payScanned(await scan(visitor, "#qr"));
 state.chain = "0x1";
 await review(visitor, "3", "TUSD");
 await shows(visitor, "3 TUSD");
+assert.equal(await scanText(visitor, "#qr"), job.account);
 await press(visitor, "Test wallet");
 await shows(visitor, "Sent. Transaction: 0x");
 

@@ -37,6 +37,16 @@ pub enum RequestError {
 }
 
 impl PaymentRequest {
+    /// The text of its QR code. A token's link starts with the contract, which some scanners take for
+    /// the recipient, so that code has only the recipient's address.
+    #[must_use]
+    pub fn qr_text(&self) -> String {
+        match self.token {
+            Some(_) => self.to.to_string(),
+            None => self.to_string(),
+        }
+    }
+
     /// The request for a transfer on a chain.
     #[must_use]
     pub fn new(chain_id: u64, transfer: Transfer) -> Self {

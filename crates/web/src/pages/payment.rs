@@ -143,7 +143,9 @@ fn methods(request: &PageRequest, payment: &Payment) -> Result<Methods, PageErro
         has_key: crate::ON_DESKTOP && request.home().keystore_path().exists(),
         shortfall: shortfall.map(|error| PageError::from(error).said(request.words).1),
         wallet: wallet.to_string(),
-        qr: Qr::of(&forms.uri).map_err(PageError::failed)?.svg(),
+        qr: Qr::of(&payment.request().qr_text())
+            .map_err(PageError::failed)?
+            .svg(),
         uri: forms.uri,
     })
 }

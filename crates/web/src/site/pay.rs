@@ -76,12 +76,11 @@ fn network(chain: &Chain) -> Value {
 
 fn payment(files: &PublicFiles, request: &PayRequest) -> Result<Value, PayError> {
     let (payment, amount) = files.payment_request(request)?;
-    let uri = payment.to_string();
     Ok(json!({
         "amount": amount,
         "units": payment.amount,
         "token": payment.token,
-        "qr": Qr::of(&uri).ok().map(|code| code.svg()),
-        "uri": uri,
+        "qr": Qr::of(&payment.qr_text()).ok().map(|code| code.svg()),
+        "uri": payment.to_string(),
     }))
 }

@@ -238,9 +238,9 @@ fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
     }
     let uri = payment.request().to_string();
     let text = format!(
-        "{}\n{}{uri}\nSome wallets read only the address: check the blockchain and the amount there.\nAfter paying, add it to your history: ourspace payments --id {} --tx HASH",
+        "{}\n{}{uri}\nYour wallet may get only an address: check the asset, the amount, the blockchain and the recipient there.\nAfter paying, add it to your history: ourspace payments --id {} --tx HASH",
         summary(&payment),
-        qr::show(&uri, arguments.qr.as_deref())?,
+        qr::show(&payment.request().qr_text(), arguments.qr.as_deref())?,
         payment.id
     );
     let answer = Answer {
