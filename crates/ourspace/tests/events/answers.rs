@@ -168,7 +168,7 @@ fn only_the_organizer_sees_answers_and_guests_hear_of_changes() {
     refuses(&cy.shell, &["event", "answer", link, "going"], "canceled");
     let page = Guest::enter(&cy.app).page("/events");
     assert!(
-        page.contains("Hall &#60;b&#62;") && page.contains("was canceled") && !page.contains("📅"),
+        page.contains("Hall &lt;b&gt;") && page.contains("was canceled") && !page.contains("📅"),
         "{page}"
     );
 }
@@ -328,14 +328,14 @@ fn an_impossible_event_is_refused_with_its_cause() {
         ),
         (
             &["--start", "2041-05-01T19:00", "--zone", "Mars/Olympus"],
-            "no time zone",
+            "no single time zone",
         ),
         (
             &["--start", "2041-05-01", "--end", START],
             "both with a time of day",
         ),
-        (&["--start", "2041-02-30"], "is not a time"),
-        (&["--start", "next Tuesday"], "expected 2027-05-01T19:00"),
+        (&["--start", "2041-02-30"], "is not a date or a time"),
+        (&["--start", "next Tuesday"], "write it like 2031-05-01 19:00"),
         (&["--start", "2021-05-01"], "has passed"),
         (&["--start", START, "--place", &long], "at most 512 bytes"),
         (&["--start", START, "--audience", "nobody"], "nobody"),

@@ -38,7 +38,7 @@ async function pastesTextAsText(field) {
   assert.equal(await paste(field, { "text/plain": "https://a.example/b.png", "text/html": "<img src=b.png>" }), true);
 }
 
-await page.locator(".post", { hasText: "Party" }).getByText("31 Dec 2025").waitFor();
+await page.locator(".post", { hasText: "Party" }).getByText("Dec 31, 2025").waitFor();
 await readsRightToLeft(".text p", ["בוקר", "אתמול"]);
 assert.match(await page.locator(".text p", { hasText: "Below" }).textContent(), /\u200e\(Below/);
 assert.equal(await page.locator(".text ul").evaluate((list) => getComputedStyle(list).direction), "rtl");
@@ -101,11 +101,11 @@ assert.equal((await page.locator("#blocks textarea").first().inputValue()).trim(
 
 await page.close();
 const visitor = await open(browser, `${job.website}notes/`, { timezoneId: "America/Los_Angeles", ignoreHTTPSErrors: true });
-await visitor.getByText("31 December 2025").waitFor();
+await visitor.getByText("December 31, 2025").waitFor();
 await readsRightToLeft(".prose p", ["בוקר", "אתמול"], visitor);
 await readsRightToLeft(".prose p", ["سلام", "دوست"], visitor);
 await visitor.goto(`${job.website}search/`);
-await visitor.getByText("31 December 2025").waitFor();
+await visitor.getByText("December 31, 2025").waitFor();
 await visitor.goto(`${job.website}archives/`);
 assert.deepEqual(await visitor.locator("h2").allTextContents(), ["2024"]);
 await browser.close();
