@@ -335,7 +335,10 @@ fn an_impossible_event_is_refused_with_its_cause() {
             "both with a time of day",
         ),
         (&["--start", "2041-02-30"], "is not a date or a time"),
-        (&["--start", "next Tuesday"], "write it like 2031-05-01 19:00"),
+        (
+            &["--start", "next Tuesday"],
+            "write it like 2031-05-01 19:00",
+        ),
         (&["--start", "2021-05-01"], "has passed"),
         (&["--start", START, "--place", &long], "at most 512 bytes"),
         (&["--start", START, "--audience", "nobody"], "nobody"),

@@ -113,7 +113,11 @@ fn a_club_joins_and_talks_while_its_organizer_is_off() {
         send(node, id, &format!("I am {}", node.account));
     }
     for node in &members {
-        until("everyone's message", || texts(node, id) == said);
+        for text in &said {
+            let what = format!("{text:?} at {}", node.account);
+            until(&what, || texts(node, id).contains(text));
+        }
+        assert_eq!(texts(node, id), said);
     }
     members.iter_mut().for_each(close_laptop);
 

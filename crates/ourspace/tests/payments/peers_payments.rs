@@ -98,7 +98,7 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
         ("TO 0.0000001 --token tusd", "too many decimals"),
         ("TO -1", "greater than zero"),
         ("TO 0", "greater than zero"),
-        ("TO 1,000", "ambiguous"),
+        ("TO 1,000", "can mean 1000 or 1"),
         ("TO 10", "transaction fee"),
         ("TO 11", "insufficient funds"),
         ("TO 101 --token TUSD", "you have 100 TUSD"),

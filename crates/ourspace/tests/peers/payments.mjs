@@ -118,7 +118,7 @@ await bea.locator(".profile .handle .verified").waitFor();
 await inspect(bea, "profile");
 await bea.getByRole("link", { name: "Send money" }).click();
 await review(bea, "1,000", "ETH");
-await shows(bea, "That amount is ambiguous");
+await shows(bea, "That can mean");
 await review(bea, "0,5", "ETH");
 for (const text of ["Confirm payment", job.account, "@ada.example", "Maximum transaction fee", /^0\.500\d+ ETH$/]) await shows(bea, text);
 await inspect(bea, "confirm");
