@@ -8,7 +8,7 @@ let isRinging = false;
 function start() {
   const started = (context ??= new AudioContext());
   started.resume().then(
-    () => isRinging || started.suspend(),
+    () => void (isRinging || started.suspend()),
     () => {},
   );
   return started;
