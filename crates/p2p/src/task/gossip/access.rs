@@ -393,7 +393,11 @@ impl Gossip {
         }
         accounts.sort_unstable();
         accounts.dedup();
-        self.review(peer, &accounts, now)
+        let mut out = self.review(peer, &accounts, now);
+        if let Some((account, epoch)) = self.access.peers[&peer].author {
+            out.extend(self.offer_later_epoch(peer, account, epoch));
+        }
+        out
     }
 
     /// Notes the epoch and the locations of a guarded feed. Returns whether they have changed.

@@ -79,6 +79,19 @@ impl Gossip {
             .collect()
     }
 
+    /// Tells a device of an earlier epoch of the current one. It cannot subscribe, and may have asked before it sent its pass.
+    pub(super) fn offer_later_epoch(
+        &self,
+        peer: PeerId,
+        account: Account,
+        epoch: u64,
+    ) -> Vec<Action> {
+        let heads = self.heads.get(&account);
+        let heads = heads.filter(|heads| heads.epoch() > epoch && self.may_answer(peer, account));
+        let records = heads.into_iter().flat_map(|heads| heads.iter());
+        records.map(|record| offer(peer, record)).collect()
+    }
+
     /// Passes on a superseded record that may be a fork of the user's (spec 2.8), or a revoked device's late work (2.9).
     pub(super) fn report_superseded(
         &self,
