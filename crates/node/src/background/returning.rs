@@ -61,7 +61,8 @@ impl Node {
 
     fn advance_return(&self) -> Result<Next, DevicesError> {
         let home = self.home();
-        let (own, now) = (self.account(), self.now());
+        let own = self.account();
+        let now = self.now();
         let reader = home.store().read()?;
         let private = reader.private()?;
         let state =

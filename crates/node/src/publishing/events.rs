@@ -86,7 +86,7 @@ fn stored(
 }
 
 /// The end that keeps an event's length on the clock when it gets a new start, even if daylight saving time begins in between.
-fn moved_end(reader: &Reader, (from, to): (Moment, Moment), start: Moment) -> Option<Moment> {
+fn moved_end(reader: &Reader, from: Moment, to: Moment, start: Moment) -> Option<Moment> {
     let length = to.local().duration_since(from.local()).abs();
     let end = start.local().checked_add(length).ok()?;
     match (from, start) {
@@ -132,7 +132,9 @@ impl EventChange {
             (Some(""), None) => None,
             (Some(text), None) => Some(reader.end(text, start).map_err(EventFieldError::End)?),
             (None, None) if is_unmoved => old_end,
-            (None, None) => (old_start.zip(old_end)).and_then(|old| moved_end(&reader, old, start)),
+            (None, None) => {
+                (old_start.zip(old_end)).and_then(|(from, to)| moved_end(&reader, from, to, start))
+            }
         };
         Ok((start, end))
     }

@@ -20,7 +20,8 @@ use crate::{
 /// An account with a post, and its friend.
 fn with_friend() -> (Phrases, Node, Node) {
     let (phrases, shell) = Phrases::create();
-    let (old, bea) = (without_tox(shell), owner::node());
+    let old = without_tox(shell);
+    let bea = owner::node();
     befriend(&old, &bea);
     assert!(reaches_reader(&old, &bea, "Before"));
     (phrases, old, bea)

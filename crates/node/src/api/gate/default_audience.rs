@@ -36,7 +36,8 @@ impl Gate<'_> {
         let Post {
             mut draft, keys, ..
         } = post;
-        let (home, now) = (self.0.home(), self.signing_time(clearance));
+        let home = self.0.home();
+        let now = self.signing_time(clearance);
         let mut attacher = Attacher::new(home, now).map_err(FriendError::from)?;
         for file in draft.attachments.iter_mut().flat_map(|one| one.files_mut()) {
             let key = keys.get(&file.path).ok_or(FriendError::Unavailable)?;

@@ -38,7 +38,8 @@ impl Devices<'_> {
         lost: &[Account],
         key: &SecretKey,
     ) -> std::result::Result<(), DevicesError> {
-        let (home, now) = (self.0.home(), self.0.now());
+        let home = self.0.home();
+        let now = self.0.now();
         let friends = devices::confirmed_memberships(home, self.0.account())?;
         let signed = devices::prepare_replacement(home, lost, friends, key, now)?;
         self.submit(signed).map(drop)
