@@ -1,4 +1,4 @@
-//! A device that was set up from the account key alone (spec 11.11).
+//! A device that was set up from the account key, alone or with a backup (spec 11.11).
 //!
 //! It learns the account's epoch and earlier devices only from the feed, and then needs the account key again: for a
 //! grant in that epoch, and to revoke a lost device. So the key stays in this process's memory until then.
@@ -45,11 +45,8 @@ pub fn needs_key(home: &Path, now: Millis) -> bool {
 }
 
 pub(crate) fn is_open(private: Private<'_>, now: Millis) -> Result<bool, StoreError> {
-    let joined = device_trust::joined(private)?;
-    Ok(
-        device_trust::returning(private)?.is_some_and(|one| one.needs_key)
-            && joined.is_some_and(|joined| now.saturating_sub(joined) < MAX_WAIT),
-    )
+    Ok(device_trust::returning_since(private)?
+        .is_some_and(|(state, since)| state.needs_key && now.saturating_sub(since) < MAX_WAIT))
 }
 
 /// Gives the account key to the node that this process runs.

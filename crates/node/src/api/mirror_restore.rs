@@ -31,6 +31,7 @@ use zeroize::Zeroizing;
 
 use super::Node;
 use crate::{
+    account::returning,
     blog::website::hosted::Hosted,
     home::Home,
     hosting::{self, HostCall, HostError, KeptBackup, NodeAddresses, server::PUBLIC_SERVER},
@@ -135,6 +136,7 @@ impl MirrorRestore {
             self.old_device,
         )?;
         tor::restrict(&Home::open(home)?, self.tor_only)?;
+        returning::hold(home, self.key);
         Ok((restored, others))
     }
 

@@ -149,25 +149,30 @@ impl Node {
         Ok(step)
     }
 
-    /// Forgets the chain of a mirror that keeps no backup, and sets whether acknowledgements wait for the mirror.
+    /// Keeps a chain for each mirror that is to have a backup, and sets whether acknowledgements wait for the mirror.
+    /// They also wait for the first backup, which a restored device sends only once it has caught up.
     fn review_chain(&self, host: &Host) -> Result<()> {
         let reader = self.home().store().read()?;
-        let Some(chain) = reader.backup_chain(&host.peer)? else {
-            return Ok(());
-        };
+        let chain = reader.backup_chain(&host.peer)?;
         let is_wanted = host.keeps_backup(&reader)? && host.is_active();
         drop(reader);
-        let wanted = is_wanted.then(|| BackupChain {
-            holds_acks: holds_acks(host),
-            ..chain.clone()
-        });
-        if wanted != Some(chain) {
-            self.home().store().write(|writer| {
-                writer.put_backup_chain(&host.peer, wanted.as_ref())?;
-                writer.stop_unused_change_log()
-            })?;
+        let holds_acks = holds_acks(host);
+        if chain.as_ref().map(|one| one.holds_acks) == is_wanted.then_some(holds_acks) {
+            return Ok(());
         }
-        Ok(())
+        Ok(self.home().store().write(|writer| {
+            let wanted = match chain {
+                _ if !is_wanted => None,
+                Some(chain) => Some(chain),
+                None => Some(empty_chain(writer.end_backup_round()?)),
+            };
+            let wanted = wanted.map(|chain| BackupChain {
+                holds_acks,
+                ..chain
+            });
+            writer.put_backup_chain(&host.peer, wanted.as_ref())?;
+            writer.stop_unused_change_log()
+        })?)
     }
 
     fn next_step(&self, host: &Host) -> Result<Step> {
@@ -233,20 +238,10 @@ impl Node {
             return Err(HostError::NewerBackup);
         }
         let created = self.safe_time();
-        let has_chain = store.read()?.backup_chain(&host.peer)?.is_some();
         let mut chain = BackupChain {
             holds_acks: holds_acks(host),
-            ..BackupChain::default()
+            ..empty_chain(store.write(|writer| begin_upload(writer, host, created))?)
         };
-        store.write(|writer| {
-            chain.round = begin_upload(writer, host, created)?;
-            chain.full_round = chain.round;
-            // A chain without a hash keeps the later changes in the log.
-            match has_chain {
-                true => Ok(()),
-                false => writer.put_backup_chain(&host.peer, Some(&chain)),
-            }
-        })?;
         let identity = Identity::load(self.home())?;
         let (file, descriptor) = for_mirror::create(self.home(), identity.grant.get(), created)?;
         *size = descriptor.size;
@@ -357,6 +352,15 @@ fn holds_acks(host: &Host) -> bool {
         false => host.backup.failures == 0 && host.failure.is_none(),
     };
     is_working && host.is_usable()
+}
+
+/// A chain without a backup, which keeps the changes after a round in the log.
+fn empty_chain(round: i64) -> BackupChain {
+    BackupChain {
+        round,
+        full_round: round,
+        ..BackupChain::default()
+    }
 }
 
 /// Records the date of a new upload, and returns the last round of changes that it has.

@@ -2,8 +2,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{CarrierState, StoreError};
+use ourspace_wallet::SecretKey;
 
 use crate::{
     account::{
@@ -12,6 +13,7 @@ use crate::{
         returning::{self, EarlierDevices, Return},
     },
     api::Node,
+    home::catch_up::CatchUp,
     identity::{
         Identity,
         device_trust::{self, OwnDevices},
@@ -19,6 +21,7 @@ use crate::{
     },
     people::friends::preferences,
     sync::mirror,
+    waiting,
 };
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -59,15 +62,30 @@ impl Node {
         self.sync_preferences().is_ok() && inbox().is_ok_and(|all| all.is_empty())
     }
 
+    /// Replaces the revocation that a restore has signed in an outdated epoch, or drops it if it has happened since.
+    fn sign_revocation_again(&self, lost: &[Account], key: &SecretKey) -> Result<(), DevicesError> {
+        if lost.is_empty() {
+            return Ok(());
+        }
+        match self.devices().revoke_earlier(lost, key) {
+            Err(DevicesError::RevokedAlready(_)) => Ok(self.notified(
+                self.home()
+                    .store()
+                    .write(waiting::remove_device_revocations),
+            )?),
+            result => result,
+        }
+    }
+
     fn advance_return(&self) -> Result<Next, DevicesError> {
         let home = self.home();
         let own = self.account();
         let now = self.now();
         let reader = home.store().read()?;
         let private = reader.private()?;
-        let state =
-            device_trust::returning(private)?.filter(|one| one.needs_key || one.awaits_default);
-        let (Some(state), Some(joined)) = (state, device_trust::joined(private)?) else {
+        let state = device_trust::returning_since(private)?;
+        let Some((state, joined)) = state.filter(|(one, _)| one.needs_key || one.awaits_default)
+        else {
             return Ok(Next::Never);
         };
         if !returning::is_open(private, now)? {
@@ -85,6 +103,7 @@ impl Node {
         let is_current = identity.grant.get().grant.epoch >= heads.epoch();
         let is_read = has_met
             && is_current
+            && (state.restored.is_none() || CatchUp::of(private).behind()?.is_none())
             && !mirror::lacks_own_head(&reader, own)?
             && private.carriers(CarrierState::Due, 1)?.is_empty();
         let lacks_vault = vault::is_off(private)?;
@@ -112,6 +131,12 @@ impl Node {
             EarlierDevices::Unknown => devices.met().unwrap_or(joined) + GRACE,
             _ => now,
         };
+        if state.restored.is_some()
+            && identity.grant.get().grant.issued_at > joined
+            && let Some(key) = &key
+        {
+            self.sign_revocation_again(devices.leaving(), key)?;
+        }
         let lost = devices.presumed_lost;
         let revokes = key.filter(|_| !lost.is_empty() && due <= now);
         let new = Return {

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub use self::return_state::{EarlierDevices, Return};
 pub(crate) use self::{
     own_devices::OwnDevices,
-    return_state::{returning, update_return},
+    return_state::{returning, returning_since, update_return},
 };
 use crate::identity::alerts;
 

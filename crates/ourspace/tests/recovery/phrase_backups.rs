@@ -2,13 +2,21 @@
 
 use std::fs;
 
+use super::lost_keys::listed;
 use crate::{
     account::app_accounts::beginning,
     chain::text,
-    mirrors::backups::restore,
-    owner::{Phrases, device},
+    messages::direct::without_tox,
+    mirrors::{
+        backups::{join, restore},
+        hosting::{close_laptop, code, mirror, user_of},
+    },
+    nodes::until,
+    observed::befriend,
+    owner::{Phrases, device, reads},
     served::Guest,
     support::{PASSWORD, Shell},
+    tox::{conversation, send},
 };
 
 const PHOTO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/demo/lake.jpg");
@@ -92,4 +100,41 @@ fn a_wrong_phrase_or_file_is_named_and_leaves_nothing() {
             .refused(2)
             .contains("--mnemonic -")
     );
+}
+
+#[test]
+fn a_backup_from_before_a_revocation_gives_a_device_that_works() {
+    let mirror = mirror();
+    let (words, shell) = Phrases::create();
+    let mut first = join(shell, &code(&mirror.shell));
+    let bea = user_of(&mirror);
+    befriend(&first, &bea);
+    first
+        .shell
+        .run(&["backup", "a.backup", "--for-phrase"])
+        .ok();
+    close_laptop(&mut first);
+    let file = first.shell.folder().join("a.backup");
+    let restored = || {
+        let shell = Shell::empty();
+        restore(&shell, &words.recovery, &[file.to_str().unwrap()]).ok();
+        without_tox(shell)
+    };
+    let mut second = restored();
+    until("the revocation", || {
+        listed(&second, &first.shell)["state"] == "revoked"
+    });
+    close_laptop(&mut second);
+
+    let third = restored();
+    until("the renewal", || listed(&third, &third.shell)["epoch"] == 1);
+    send(&bea, &third.account, "Still there?");
+    until("the message", || {
+        conversation(&third, &bea.account, "text") == ["Still there?"]
+    });
+    until("nothing to wait", || {
+        third.shell.json(&["held"])["items"] == serde_json::json!([])
+    });
+    third.post(&["Back"]);
+    until("the post", || reads(&bea, &third.account, "Back"));
 }

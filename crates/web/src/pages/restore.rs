@@ -306,7 +306,7 @@ async fn take_phrase_backup(
         for_phrase::restore(
             beginning.home(),
             file,
-            &key,
+            key,
             password,
             beginning.now(),
             old_device,

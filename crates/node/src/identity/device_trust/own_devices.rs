@@ -50,7 +50,8 @@ impl OwnDevices {
     }
 
     fn said(&self) -> Option<EarlierDevices> {
-        Some(self.trust.as_ref()?.returning?.earlier)
+        let state = self.trust.as_ref()?.returning?;
+        state.restored.is_none().then_some(state.earlier)
     }
 
     /// When this device first saw an earlier one.

@@ -1,5 +1,6 @@
 //! What a device that was set up from the account key alone has yet to do.
 
+use ourspace_protocol::time::Millis;
 use ourspace_store::{Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +28,9 @@ pub struct Return {
     pub(crate) awaits_default: bool,
     /// Whether the user was shown a successor phrase that does not count. A grant that the node makes no longer shows that.
     pub(crate) has_void_successor: bool,
+    /// When the phrase restored a backup, if it did. The restore decides about the earlier devices.
+    #[serde(default)]
+    pub(crate) restored: Option<Millis>,
 }
 
 impl Return {
@@ -38,6 +42,15 @@ impl Return {
             needs_key: true,
             awaits_default: is_known,
             has_void_successor: false,
+            restored: None,
+        }
+    }
+
+    /// The state after a restore, whose backup may be older than the account's last revocation.
+    pub(crate) fn after_restore(now: Millis) -> Self {
+        Self {
+            restored: Some(now),
+            ..Self::new(EarlierDevices::Kept, false)
         }
     }
 }
@@ -45,6 +58,17 @@ impl Return {
 pub(crate) fn returning(private: Private<'_>) -> Result<Option<Return>, StoreError> {
     let trust: Option<Trust> = private.setting(SETTING)?;
     Ok(trust.and_then(|trust| trust.returning))
+}
+
+/// The state, and when the return began.
+pub(crate) fn returning_since(
+    private: Private<'_>,
+) -> Result<Option<(Return, Millis)>, StoreError> {
+    let trust: Option<Trust> = private.setting(SETTING)?;
+    Ok(trust.and_then(|trust| {
+        let state = trust.returning?;
+        Some((state, state.restored.or(trust.joined)?))
+    }))
 }
 
 pub(crate) fn update_return(

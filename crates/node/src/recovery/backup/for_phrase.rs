@@ -123,7 +123,7 @@ pub fn read_header(mut file: impl Read) -> Result<(Descriptor, Account)> {
 pub fn restore(
     home: &Path,
     mut file: File,
-    key: &SecretKey,
+    key: SecretKey,
     password: &str,
     now: Millis,
     old_device: super::OldDevice,
@@ -138,15 +138,12 @@ pub fn restore(
     }
     file.seek(CIPHERTEXT).map_err(SealError::Read)?;
     let unlocked = ByAccountKey {
-        key,
+        key: &key,
         increments: None,
     };
-    Ok(restore_with(
-        home,
-        password,
-        Some(unlocked),
-        now,
-        old_device,
-        |writer| for_mirror::decrypt(&mut file, &descriptor, key, writer),
-    )?)
+    let restored = restore_with(home, password, Some(unlocked), now, old_device, |writer| {
+        for_mirror::decrypt(&mut file, &descriptor, &key, writer)
+    })?;
+    crate::account::returning::hold(home, key);
+    Ok(restored)
 }

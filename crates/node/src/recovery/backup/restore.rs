@@ -27,7 +27,10 @@ use super::{
     sync_folder,
 };
 use crate::{
-    account::{self, Place},
+    account::{
+        self, Place,
+        returning::{self, Return},
+    },
     home::{Home, HomeError, KEYSTORE},
 };
 
@@ -149,6 +152,9 @@ pub(super) fn restore_with(
         account::encryption::begin(&restored, &grant, password)?;
     }
     let revokes = republish::begin(&restored, Some(password), now, true, old_device)?;
+    if account_key.is_some() {
+        returning::begin(&restored, Return::after_restore(now))?;
+    }
     let saved = parse_rfc3339(&manifest.created).unwrap_or(now);
     restored
         .store()

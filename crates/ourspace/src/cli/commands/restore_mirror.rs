@@ -82,7 +82,7 @@ impl FromMirror {
         let restored = for_phrase::restore(
             &context.home,
             File::open(path)?,
-            &key,
+            key,
             &password,
             context.now()?,
             old_device,
