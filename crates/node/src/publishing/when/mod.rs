@@ -7,8 +7,8 @@ mod syntax;
 mod tests;
 
 use jiff::{
-    Timestamp,
-    civil::{Date, DateTime},
+    SignedDuration, Timestamp,
+    civil::{Date, DateTime, Time},
     tz::{AmbiguousOffset, Offset, TimeZone},
 };
 use ourspace_protocol::time::{MAX_MILLIS, Millis};
@@ -23,7 +23,7 @@ pub enum WhenError {
     /// The text, and its two readings in a form that can be entered.
     #[error("{0:?} can mean {1:?} or {2:?}: write one of those")]
     Ambiguous(String, String, String),
-    #[error("{0:?} needs a year")]
+    #[error("{0:?} needs a year, with four digits")]
     NoYear(String),
     #[error("{0} is a {day}", day = .0.strftime("%A"))]
     Weekday(Date),
@@ -87,7 +87,24 @@ pub fn zone(name: &str) -> Result<TimeZone> {
         "mst" => "",
         name => name,
     };
-    TimeZone::get(region).map_err(|_| WhenError::Zone(name.trim().to_owned()))
+    (TimeZone::get(region).ok())
+        .or_else(|| city(region))
+        .ok_or_else(|| WhenError::Zone(name.trim().to_owned()))
+}
+
+/// The zone that is named after a city.
+fn city(name: &str) -> Option<TimeZone> {
+    let name = name.replace(' ', "_");
+    [
+        "Africa",
+        "America",
+        "Asia",
+        "Australia",
+        "Europe",
+        "Pacific",
+    ]
+    .into_iter()
+    .find_map(|area| TimeZone::get(&format!("{area}/{name}")).ok())
 }
 
 /// An instant on a zone's clock, in a form that [`Reader::instant`] reads back.
@@ -169,7 +186,10 @@ impl Reader {
     /// The end of what begins at `start`.
     pub(crate) fn end(&self, text: &str, start: Moment) -> Result<Moment> {
         match syntax::span(text, self.today)? {
-            (end, None) => self.resolve_end(&end, start),
+            (end, None) => match other_end(&end, start) {
+                Some((one, other)) => Err(WhenError::Ambiguous(text.trim().to_owned(), one, other)),
+                None => self.resolve_end(&end, start),
+            },
             _ => Err(WhenError::Span(text.trim().to_owned())),
         }
     }
@@ -222,6 +242,7 @@ impl Reader {
         let Some(Clock {
             time,
             is_end_of_day,
+            ..
         }) = point.clock
         else {
             return Ok(Moment::Day(date));
@@ -242,6 +263,23 @@ impl Reader {
         let at = offset.to_timestamp(local).map_err(|_| unreadable(&text))?;
         Ok(Moment::At(at, offset))
     }
+}
+
+/// Both readings of an end that is on the next day, unless it is a duration or in the afternoon.
+fn other_end(end: &Point, start: Moment) -> Option<(String, String)> {
+    let start = start.local().time();
+    let clock = end
+        .clock
+        .filter(|one| end.date.is_none() && one.time < start)?;
+    let other = match clock {
+        Clock { has_unit: true, .. } => start + clock.time.duration_since(Time::midnight()),
+        Clock { is_open: true, .. } => {
+            Some(clock.time + SignedDuration::from_hours(12)).filter(|time| *time > start)?
+        }
+        _ => return None,
+    };
+    let print = |time: Time| format!("{}{}", time.strftime("%H:%M"), syntax::morning(time.hour()));
+    Some((print(other), print(clock.time)))
 }
 
 fn unreadable(text: &str) -> WhenError {

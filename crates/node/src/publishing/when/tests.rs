@@ -50,7 +50,7 @@ fn times_are_read_as_people_write_them() {
         ("04-20 09:00+02:00", "9:00"),
         (
             "05-01 10:00-08:00",
-            "2031-05-01T10:00:00-08:00|2031-05-01 10:00:00 -0800|2031-05-01 10:00 -08:00|2031-05-01 10:00 GMT-8",
+            "2031-05-01T10:00:00-08:00|2031-05-01T10:00-08:00|2031-05-01 10:00:00 -0800|2031-05-01 10:00 -08:00|2031-05-01 10:00 GMT-8",
         ),
         ("05-01 10:00-12:00", "2031-05-01T10:00:00-12:00"),
         (
@@ -64,7 +64,7 @@ fn times_are_read_as_people_write_them() {
         ("2031-05-01", "2031-05-01|1 May 2031"),
         (
             "2031-05-01 / 2031-05-03",
-            "2031-05-01 – 2031-05-03|1 May 2031 to 3 May 2031|1.5.2031-3.5.2031",
+            "2031-05-01 – 2031-05-03|1 May 2031 to 3 May 2031|1.5.2031-3.5.2031|1-3 May 2031|May 1–3, 2031|1.–3. Mai 2031",
         ),
         (
             "05-01 19:00+02:00 / 05-01 21:00+02:00",
@@ -112,6 +112,8 @@ fn an_ambiguous_text_names_both_readings() {
             "2031-05-01T10:00 UTC-12:00",
         ),
         ("2031-05-01 11-1", "11:00 to 13:00", "11:00 to 01:00"),
+        ("2031-05-01 19-9", "19:00 to 21:00", "19:00 to 09:00"),
+        ("2031-05-01 11-10", "11:00 to 22:00", "11:00 to 10:00 am"),
     ] {
         assert_eq!(
             read(text),
@@ -119,6 +121,30 @@ fn an_ambiguous_text_names_both_readings() {
         );
         assert!(text == "03/04" || read(one).unwrap() != read(other).unwrap());
     }
+}
+
+#[test]
+fn an_end_is_on_the_next_day_only_if_it_has_no_other_reading() {
+    let reader = berlin();
+    let (start, _) = reader.span("2031-05-01 7pm", reader.today).unwrap();
+    let end = |text: &str| reader.end(text, start).map(show);
+    for (text, one, other) in [
+        ("9", "21:00", "09:00"),
+        ("11:00", "23:00", "11:00 am"),
+        ("2h", "21:00", "02:00"),
+    ] {
+        let error = WhenError::Ambiguous(text.into(), one.into(), other.into());
+        assert_eq!(end(text), Err(error));
+        assert!(end(one).unwrap().starts_with("05-01") && end(other).unwrap().starts_with("05-02"));
+    }
+    assert_eq!(end("2").unwrap(), "05-02 02:00+02:00");
+    assert_eq!(end("21h").unwrap(), "05-01 21:00+02:00");
+}
+
+#[test]
+fn a_city_names_its_zone() {
+    assert_eq!(zone("new york"), zone("America/New_York"));
+    assert!(zone("Springfield").is_err());
 }
 
 #[test]
@@ -167,7 +193,7 @@ proptest! {
         let stored = at.display_with_offset(offset).to_string();
         prop_assert_eq!(berlin().instant(&stored), Ok(millis));
 
-        let end = at + jiff::SignedDuration::from_mins(minute % 3_000 + 1);
+        let end = at + SignedDuration::from_mins(minute % 3_000 + 1);
         let moments = (Moment::At(at, offset), Some(Moment::At(end, zone.to_offset(end))));
         let listed = format!("{} to {}", print(at, &zone), print(end, &zone));
         prop_assert_eq!(reader.span(&listed, Date::ZERO), Ok(moments), "{}", listed);

@@ -22,6 +22,32 @@ impl Scanner<'_> {
         }
     }
 
+    /// Days of one month: `1-3 May 2031` or `May 1-3, 2031`.
+    pub(super) fn days(&mut self) -> Option<[Date; 2]> {
+        let month = |s: &mut Self| {
+            s.word(&["de"]);
+            s.skip(" .");
+            month_named(s.take(char::is_alphabetic))
+        };
+        let day = |s: &mut Self| {
+            s.skip(" .");
+            let day = s.number::<i8>(1..=2)?;
+            s.word(&["st", "nd", "rd", "th", "."]);
+            Some(day)
+        };
+        let before = self.attempt(month);
+        let first = day(self).filter(|_| self.until())?;
+        let last = day(self).filter(|last| *last > first)?;
+        let month = before.or_else(|| month(self))?;
+        self.word(&["de"]);
+        self.skip(" ,.");
+        let year = self.number(4..=4)?;
+        Some([
+            Date::new(year, month, first).ok()?,
+            Date::new(year, month, last).ok()?,
+        ])
+    }
+
     fn bare_date(&mut self) -> Option<Result<Date>> {
         self.skip(" ");
         for (word, days) in [("today", 0), ("tomorrow", 1)] {

@@ -1,7 +1,7 @@
 //! The grammar of a typed time or span.
 //!
 //! ```text
-//! span  = point [ ("-" | "to") point ]
+//! span  = days | point [ ("-" | "to") point ]
 //! point = [ date ] [ clock [ zone ] ] [ date ]
 //! ```
 
@@ -24,6 +24,10 @@ pub(super) struct Clock {
     pub(super) time: Time,
     /// Whether it is the midnight at the end of its date.
     pub(super) is_end_of_day: bool,
+    /// Whether it may also be in the afternoon.
+    pub(super) is_open: bool,
+    /// Whether it may also be a duration, like `2h`.
+    pub(super) has_unit: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -45,9 +49,14 @@ struct Written {
     is_padded: bool,
     /// Whether it follows the `T` of ISO 8601.
     is_iso: bool,
+    has_unit: bool,
 }
 
 impl Written {
+    fn is_open(self) -> bool {
+        self.is_pm.is_none() && !self.is_padded && (1..=12).contains(&self.hour)
+    }
+
     fn clock(self) -> Option<Clock> {
         let hour = match self.is_pm {
             Some(is_pm) if (1..=12).contains(&self.hour) => self.hour % 12 + 12 * i8::from(is_pm),
@@ -67,6 +76,8 @@ impl Written {
         Some(Clock {
             time: time.ok()?,
             is_end_of_day,
+            is_open: self.is_open() && !self.is_iso && self.second.is_none(),
+            has_unit: self.has_unit,
         })
     }
 
@@ -83,6 +94,15 @@ struct Parts {
     date: Option<Date>,
     written: Option<Written>,
     zone: Option<TimeZone>,
+}
+
+impl Parts {
+    fn day(date: Date) -> Self {
+        Self {
+            date: Some(date),
+            ..Self::default()
+        }
+    }
 }
 
 /// The rest of a text in lower case. A method that finds nothing leaves it as it is.
@@ -108,10 +128,12 @@ pub(super) fn span(text: &str, today: Date) -> Result<(Point, Option<Point>)> {
         rest: &plain,
         today,
     };
-    let mut start = scanner.point()?;
-    let mut end = match scanner.word(&UNTIL) || scanner.word(&["-"]) {
-        true => Some(scanner.point()?),
-        false => None,
+    let (mut start, mut end) = match scanner.attempt(Scanner::days) {
+        Some([first, last]) => (Parts::day(first), Some(Parts::day(last))),
+        None => {
+            let start = scanner.point()?;
+            (start, scanner.until().then(|| scanner.point()).transpose()?)
+        }
     };
     if !scanner.rest.trim_matches([' ', '.']).is_empty() {
         return Err(unreadable(text));
@@ -139,13 +161,15 @@ pub(super) fn span(text: &str, today: Date) -> Result<(Point, Option<Point>)> {
 
 /// In `7-9pm` and `7pm-9`, both times are in the evening.
 fn share_half_of_day(text: &str, from: &mut Written, to: &mut Written) -> Result<()> {
-    let is_open =
-        |one: &Written| one.is_pm.is_none() && !one.is_padded && (1..=12).contains(&one.hour);
     let crosses = (from.hour % 12, from.minute) > (to.hour % 12, to.minute);
     match (from.is_pm, to.is_pm) {
-        (None, Some(is_pm)) if is_open(from) => from.is_pm = Some(is_pm != crosses),
-        (Some(is_pm), None) if is_open(to) => to.is_pm = Some(is_pm != crosses),
-        (None, None) if from.hour <= 12 && is_open(to) && to.minutes() < from.minutes() => {
+        (None, Some(is_pm)) if from.is_open() => from.is_pm = Some(is_pm != crosses),
+        (Some(is_pm), None) if to.is_open() => to.is_pm = Some(is_pm != crosses),
+        (None, None)
+            if (from.hour <= 12 || to.hour < 10)
+                && to.is_open()
+                && (1..720).contains(&(from.minutes() - to.minutes())) =>
+        {
             let reading = |hour: i8| {
                 format!(
                     "{:02}:{:02} to {hour:02}:{:02}",
@@ -155,12 +179,21 @@ fn share_half_of_day(text: &str, from: &mut Written, to: &mut Written) -> Result
             return Err(WhenError::Ambiguous(
                 text.to_owned(),
                 reading(to.hour + 12),
-                reading(to.hour),
+                reading(to.hour) + morning(to.hour),
             ));
         }
         _ => {}
     }
     Ok(())
+}
+
+/// What keeps an hour with two digits from being read as one in the afternoon.
+pub(super) fn morning(hour: i8) -> &'static str {
+    match hour {
+        10 | 11 => " am",
+        12 => " pm",
+        _ => "",
+    }
 }
 
 /// The offset in a whole text such as `+02:00`, `-0500` or `utc+2`.
@@ -194,6 +227,10 @@ impl<'t> Scanner<'t> {
             (!word.ends_with(is_letter) || !after.starts_with(is_letter)).then_some(after)
         });
         after.inspect(|after| self.rest = after).is_some()
+    }
+
+    fn until(&mut self) -> bool {
+        self.word(&UNTIL) || self.word(&["-"])
     }
 
     fn take(&mut self, matches: impl Fn(char) -> bool) -> &'t str {
@@ -272,6 +309,7 @@ impl<'t> Scanner<'t> {
             (one.hour, one.minute) = ((all / 100) as i8, (all % 100) as i8);
         } else {
             one.hour = self.number(1..=2)?;
+            one.has_unit = self.rest.trim_start().starts_with('h');
             one.minute = part(self, &[':', '.', 'h', '時']).unwrap_or(0);
             one.second = part(self, &[':']).map(|second| {
                 let fraction = self.attempt(|s| {
@@ -386,7 +424,7 @@ impl<'t> Scanner<'t> {
                 false
             }
             () if is_later && !is_apart && !clock.is_iso => false,
-            () if !is_later && is_apart => true,
+            () if !is_later && (is_apart || clock.is_iso) => true,
             () => {
                 let start = self
                     .whole
