@@ -243,6 +243,8 @@ mod tests {
             7 => format!("{start} {end}"),
             8 => format!("{start}\u{200b}{end}"),
             9 => format!("{start}\u{ad}{end}"),
+            10 => url.replace('#', "＃"),
+            11 => format!("{start}=\r\n{end}"),
             _ => format!("{start}."),
         }
     }
@@ -253,12 +255,12 @@ mod tests {
         #[test]
         fn a_mangled_link_gives_its_invitation_or_a_refusal(
             secret: [u8; 16],
-            ways in proptest::collection::vec((0..11_usize, 0..400_usize), 1..4),
+            ways in proptest::collection::vec((0..13_usize, 0..400_usize), 1..4),
         ) {
             let link = ShortLink { origin: "https://my-club.example:8443".to_owned(), secret: ShortSecret(secret) };
             let text = ways.iter().fold(link.encode(), |text, &(way, at)| mangled(&text, way, at));
             let found = ShortLink::find(&text);
-            let is_allowed = found.as_ref().map_or(ways.len() > 1 || ways[0].0 == 10, |found| *found == link);
+            let is_allowed = found.as_ref().map_or(ways.len() > 1 || ways[0].0 == 12, |found| *found == link);
             proptest::prop_assert!(is_allowed, "{:?} gives {:?}", text, found);
         }
     }

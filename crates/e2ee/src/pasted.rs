@@ -34,9 +34,15 @@ fn from_proofpoint(text: &str) -> String {
 
 fn visible(text: &str) -> String {
     let is_invisible = |c| matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
-    let text = text.replace(is_invisible, "");
+    // Full-width forms, as a Chinese or Japanese keyboard types them.
+    let narrow = |c| match c {
+        '！'..='～' => char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c),
+        _ => c,
+    };
+    let text = String::from_iter(text.chars().filter(|c| !is_invisible(*c)).map(narrow));
+    // A line of quoted-printable mail ends with `=`.
     let words = text
         .split_whitespace()
-        .map(|word| word.trim_start_matches('>'));
+        .map(|word| word.trim_start_matches('>').trim_end_matches('='));
     Vec::from_iter(words.filter(|word| !word.is_empty())).join("\n")
 }
