@@ -13,7 +13,7 @@ use super::{
     error::SourceError,
     follow_list,
     input::{Decoded, Meter},
-    jsonfeed, mastodon, opml, parts,
+    jsonfeed, loose, mastodon, opml, parts,
     source::{Form, form},
     spool::{Spool, SpoolError},
     vault::{Packing, Vault},
@@ -54,6 +54,12 @@ fn read(
 ) -> Result<(), SourceError> {
     let config = collector.config();
     if let Source::Path(path) = source {
+        if let Some(file) = loose::of_paths(path, &config.choices.parts, config.scratch)? {
+            return archives::read(
+                Vault::archive(file, Packing::Tar, config.scratch)?,
+                collector,
+            );
+        }
         collector.neighbors = parts::near(path);
     }
     match source {

@@ -34,6 +34,7 @@ mod input;
 mod json;
 mod jsonfeed;
 mod links;
+pub mod loose;
 mod losses;
 pub mod markup;
 pub mod mastodon;

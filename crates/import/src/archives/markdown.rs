@@ -40,7 +40,7 @@ const OTHER_FORMATS: [&str; 9] = [
 ];
 const CONTENT_FOLDERS: [&str; 2] = ["content", "_posts"];
 
-pub(super) fn is_post(path: &str) -> bool {
+pub(crate) fn is_post(path: &str) -> bool {
     let path = path.to_lowercase();
     let file = split(&path).1;
     let stem = [".md", ".markdown", ".mdx", ".mdown", ".mkd"]

@@ -18,6 +18,7 @@ pub use ourspace_import::{
     dates::parse as parse_date,
     error::SourceError,
     gather::Source,
+    loose::{bundle, is_markdown},
     markup::pasted_markdown,
     report::Report,
 };
