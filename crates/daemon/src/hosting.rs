@@ -165,6 +165,12 @@ async fn addresses(parts: &Parts) -> Result<NodeAddresses> {
     let mut node = NodeAddresses {
         addresses: addresses_of(&view.peer, all),
         https: parts.https.as_ref().map(|https| https.status()),
+        lan_address: parts
+            .home
+            .is_mirror_only()
+            .unwrap_or(false)
+            .then(crate::net::lan_addresses)
+            .and_then(|all| Some((*all.first()?).into())),
         ..NodeAddresses::default()
     };
     // A peer in the same network is behind the same firewall.

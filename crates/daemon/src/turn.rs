@@ -128,6 +128,13 @@ async fn probe(home: &Home, egress: &Egress, server: &TurnServer) -> Result<()> 
         is_public(relay) || egress.local,
         "its relay address {relay} is not public. Run `ourspace host turn --external-ip ADDRESS`, and install the file again."
     );
+    if is_public(relay) {
+        let own = XorPeerAddress::new(SocketAddr::new(relay, 9));
+        ensure!(
+            client.request(CREATE_PERMISSION, own).await?.class() != MessageClass::ErrorResponse,
+            "it refuses its own address, so a call fails if both sides need it. Run `ourspace host turn --external-ip {relay} --internal-ip ADDRESS` with the private address of its computer, and install the file again."
+        );
+    }
     Ok(())
 }
 

@@ -21,6 +21,19 @@ const RESTART_MS = 1500;
 const RESTART_INTERVAL_MS = 12_000;
 /** Every browser has these. Leaving out the others keeps a description small. */
 const CODECS = /\/(opus|VP8|rtx)$/;
+/** The attribute of a description that lends its sender's TURN credentials to a contact who has none (spec 12.9). */
+const LENT = /^a=ourspace-turn:(.*)\r\n/m;
+
+/** @param {string} sdp @returns {RTCIceServer[]} */
+function lentServers(sdp) {
+  try {
+    /** @type {{urls: string[], username: string, credential: string}[]} */
+    const servers = JSON.parse(sdp.match(LENT)?.[1] ?? "[]");
+    return servers.slice(0, 2).filter(({ urls }) => urls.length <= 4 && urls.every((url) => /^turns?:/.test(url)));
+  } catch {
+    return [];
+  }
+}
 
 export class Connection extends Devices {
   /** @type {"connecting" | "connected" | "reconnecting"} */
@@ -29,6 +42,10 @@ export class Connection extends Devices {
   #round = -1;
   #isCaller = false;
   #hasRelay = false;
+  /** The servers of the user's mirrors, and those that the contact has lent. @type {RTCIceServer[]} */
+  #own = [];
+  /** @type {RTCIceServer[]} */
+  #lent = [];
   /** @type {ReturnType<typeof setTimeout>[]} */
   #timers = [];
   #peer = new RTCPeerConnection({ bundlePolicy: "max-bundle" });
@@ -54,12 +71,14 @@ export class Connection extends Devices {
     return this.state !== "connecting" || this.#round < 0 ? "" : this.#hasRelay ? "blocked" : "no-relay";
   }
 
-  /** @param {RTCIceServer[]} iceServers */
-  #use(iceServers) {
+  /** A relay drops packets from addresses that it was not told, so a side behind NAT needs a server too. @param {RTCIceServer[]} own */
+  #use(own) {
+    this.#own = own;
+    const iceServers = own.length ? own : this.#lent;
     try {
       this.#peer.setConfiguration({ ...this.#peer.getConfiguration(), iceServers });
     } catch (error) {
-      // The URLs come from a mirror, and the call may work without them.
+      // The URLs come from a mirror or the contact, and the call may work without them.
       console.warn(error);
     }
   }
@@ -96,7 +115,8 @@ export class Connection extends Devices {
     });
     await this.#peer.setLocalDescription();
     await gathered;
-    return this.#noteRelay(this.#peer.localDescription?.sdp ?? "");
+    const lent = this.#own.length ? `a=ourspace-turn:${JSON.stringify(this.#own)}\r\n` : "";
+    return this.#noteRelay(this.#peer.localDescription?.sdp ?? "") + lent;
   }
 
   /** @param {string} sdp */
@@ -125,8 +145,12 @@ export class Connection extends Devices {
     if (!sdp || round <= this.#round) return undefined;
     if (this.#round < 0) this.#after(CONNECT_MS, this.#owner.fail);
     this.#round = round;
-    if (round && !caller) this.#use(await this.#owner.servers());
-    await this.#peer.setRemoteDescription({ type: caller ? "answer" : "offer", sdp: this.#noteRelay(sdp) });
+    this.#lent = lentServers(sdp);
+    if (!caller) this.#use(round ? await this.#owner.servers() : this.#own);
+    await this.#peer.setRemoteDescription({ type: caller ? "answer" : "offer", sdp: this.#noteRelay(sdp.replace(LENT, "")) });
+    // The offer was made without a server. Unless the call connects directly, it is made again with the contact's.
+    if (caller && !round && !this.#own.length && this.#lent.length && this.state !== "connected")
+      this.#after(RESTART_MS, () => this.#restart().catch(this.#owner.fail));
     if (caller) return undefined;
     await this.#sendTracks();
     return this.#describe();

@@ -1,6 +1,6 @@
 // Phones and computers behind NAT, in the testkit's network lab, and what their calls receive.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -10,7 +10,7 @@ import { PROGRAM, club, folder, until } from "./native.mjs";
 import { Phone, require } from "./phone.mjs";
 
 // Returns one host for each kind of NAT.
-async function startLab(t, ...nats) {
+export async function startLab(t, ...nats) {
   const lab = spawn(join(dirname(PROGRAM), "examples/lab"), nats, { stdio: ["pipe", "pipe", "inherit"] });
   t.after(() => Promise.all([once(lab, "exit"), lab.stdin.end()]));
   const lines = createInterface(lab.stdout)[Symbol.asyncIterator]();
@@ -24,11 +24,16 @@ function spawnOn(t, { prefix: [program, ...prefix] }, words, options = { stdio: 
   return child;
 }
 
-export async function startCoturn(t, mirror) {
-  const { config } = await mirror.run("host", "turn", "--name", mirror.host.address);
-  spawnOn(t, mirror.host, ["turnserver", "-c", config, "-m", "1", "--db", ":memory:", "--pidfile="]);
+export function runOn({ prefix: [program, ...prefix] }, words, input) {
+  return execFileSync(program, [...prefix, ...words], { input });
+}
+
+export async function startCoturn(t, mirror, { flags = [], listen = [], finding = "relays calls, and refuses" } = {}) {
+  const { config } = await mirror.run("host", "turn", "--name", mirror.host.address, ...flags);
+  const server = spawnOn(t, mirror.host, ["turnserver", "-c", config, "-m", "1", "--db", ":memory:", "--pidfile=", ...listen]);
   const doctor = () => mirror.run("doctor").then(JSON.stringify, (error) => error.stdout);
-  await until("coturn", async () => (await doctor()).includes("relays calls, and refuses"));
+  await until("coturn", async () => (await doctor()).includes(finding));
+  return { stop: () => Promise.all([once(server, "exit"), server.kill("SIGKILL")]) };
 }
 
 // Runs in the page. It keeps the connections, and can swap the contact's fingerprint.
@@ -88,7 +93,7 @@ function panelOf(page) {
   return panel;
 }
 
-async function phoneOn(t, host, mirror, options = {}) {
+export async function phoneOn(t, host, mirror, options = {}) {
   const executablePath = join(folder(), "chromium");
   writeFileSync(executablePath, `#!/bin/sh\nexec ${host.prefix.join(" ")} /usr/bin/chromium-headless-shell "$@"\n`, { mode: 0o755 });
   const { address } = mirror.host;

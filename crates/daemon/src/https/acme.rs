@@ -215,7 +215,7 @@ impl<'a> Acme<'a> {
             _ => (
                 REFUSED,
                 anyhow!(
-                    "the certificate authority refused {domain}. Check that the name points to this computer, and that port 443 reaches it: {detail}"
+                    "the certificate authority refused {domain}. Check that the name points to this computer (at Cloudflare, with \"DNS only\"), and that port 443 reaches it: {detail}"
                 ),
             ),
         }

@@ -28,7 +28,8 @@ pub(super) fn respond<B>(https: &Https, request: &Request<B>) -> Option<Response
     };
     let headers = [
         ("content-type", kind),
-        ("cache-control", "no-cache"),
+        // A proxy that adds a script to a page would make it fail the service worker's hash check.
+        ("cache-control", "no-cache, no-transform"),
         ("x-content-type-options", "nosniff"),
         ("x-frame-options", "DENY"),
     ];

@@ -5,6 +5,7 @@ mod app;
 mod certificate;
 mod server;
 mod state;
+mod turn;
 
 pub(crate) use server::Server;
 pub(crate) use state::Https;

@@ -16,12 +16,12 @@ use futures::future::select_all;
 use hyper::{Request, body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use ourspace_http::websocket;
-use ourspace_node::api::Node;
+use ourspace_node::{Home, api::Node};
 use ourspace_p2p::WebSockets;
 use ourspace_services::host_calls::PEER_PATH;
 use ourspace_web::{MirrorSite, Site};
 use tokio::{
-    io::{AsyncRead, AsyncWrite},
+    io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite},
     net::TcpStream,
     task::{AbortHandle, JoinSet},
     time::{sleep, timeout},
@@ -35,8 +35,9 @@ use tokio_util::sync::CancellationToken;
 use super::{
     certificate::ACME_ALPN,
     state::{Https, INSTANCE_PATH},
+    turn,
 };
-use crate::error::Result;
+use crate::{egress::Egress, error::Result};
 
 /// The most open connections. Beyond that, the client with the most loses its oldest. WebSockets count in
 /// libp2p's limits instead.
@@ -97,6 +98,8 @@ pub(crate) struct Server {
     site: Arc<MirrorSite>,
     websockets: WebSockets,
     peer: String,
+    home: Arc<Home>,
+    egress: Egress,
 }
 
 impl Server {
@@ -106,6 +109,7 @@ impl Server {
         feeds: &Arc<Site>,
         websockets: WebSockets,
         peer: String,
+        egress: Egress,
     ) -> Self {
         let site = MirrorSite::new(
             Arc::clone(node),
@@ -118,6 +122,8 @@ impl Server {
             site: Arc::new(site),
             peer,
             websockets,
+            home: Arc::clone(node.home()),
+            egress,
         }
     }
 
@@ -126,7 +132,11 @@ impl Server {
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_cert_resolver(self.https.certificates.clone());
-        config.alpn_protocols = vec![b"http/1.1".to_vec(), ACME_ALPN.to_vec()];
+        config.alpn_protocols = vec![
+            b"http/1.1".to_vec(),
+            ACME_ALPN.to_vec(),
+            turn::ALPN.to_vec(),
+        ];
         let tls = TlsAcceptor::from(Arc::new(config));
         let mut connections = Connections::default();
         let accept = || {
@@ -169,12 +179,14 @@ impl Server {
     ) -> Result<()> {
         stream.set_nodelay(true)?;
         ourspace_platform::tcp::set_user_timeout(&(&stream).into(), WRITE_TIMEOUT)?;
-        match self.is_proxied() {
-            true => self.serve(stream, client).await,
-            false => {
-                self.serve(timeout(HEADER_TIMEOUT, tls.accept(stream)).await??, client)
-                    .await
-            }
+        if self.is_proxied() {
+            return self.serve(stream, client).await;
+        }
+        let local = stream.local_addr()?.ip().to_canonical();
+        let mut stream = timeout(HEADER_TIMEOUT, tls.accept(stream)).await??;
+        match turn::is_stun(timeout(HEADER_TIMEOUT, stream.fill_buf()).await??) {
+            true => turn::forward(stream, local, Arc::clone(&self.home), &self.egress).await,
+            false => self.serve(stream, client).await,
         }
     }
 

@@ -277,6 +277,18 @@ impl Https {
             .send(request, true)
             .await
         {
+            Ok(response)
+                if response
+                    .headers()
+                    .get("server")
+                    .is_some_and(|name| name == "cloudflare")
+                    && (self.options.proxy_port.is_none() || *response.body() != self.instance) =>
+            {
+                check.name = Some(Err(format!(
+                    "{origin} leads to Cloudflare's proxy, behind which the mirror gets no certificate and phones cannot open the app. Set both DNS records to \"DNS only\"."
+                )));
+                return Ok(check);
+            }
             Ok(response) if *response.body() == self.instance => {
                 check.name = Some(Ok(format!("{origin} leads to this mirror.")));
                 Ok(expires.map_or_else(

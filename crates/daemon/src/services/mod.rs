@@ -88,6 +88,7 @@ pub(crate) fn all(
                 site,
                 parts.websockets.clone(),
                 parts.node.own(),
+                parts.uplink.tor.egress.clone(),
             ));
             let state = (Arc::clone(https), parts.uplink.tor.egress.clone());
             all.extend([

@@ -104,10 +104,14 @@ impl Mirror<'_> {
                 Ok(Reply::Done {})
             }
             (SignedCall::Turn {}, Some(user)) => {
-                let server = TurnServer::load(home)?;
-                Ok(Reply::Turn(
-                    server.map(|server| server.credentials(user.account, now)),
-                ))
+                let mut server =
+                    TurnServer::load(home)?.map(|one| one.credentials(user.account, now));
+                if let Some(server) = &mut server {
+                    server
+                        .urls
+                        .extend(own.https.and_then(|https| https.turn_url()));
+                }
+                Ok(Reply::Turn(server))
             }
             (SignedCall::Operate(call), Some(user)) if user.is_operator => {
                 Ok(Reply::Operated(self.0.operator()?.serve(call)))

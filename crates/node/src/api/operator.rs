@@ -169,7 +169,7 @@ impl Operator<'_> {
         Ok(())
     }
 
-    /// Admits a visitor who has asked to join. From the operator's own device, they get an invitation to a group, or
+    /// Admits a visitor who has asked to join. From the operator's own device, they get an invitation to a group or a community, or
     /// to be the operator's friend. On the mirror, which has no account, they get a pairing code.
     pub async fn admit(
         self,
@@ -326,16 +326,14 @@ impl Operator<'_> {
     /// On a mirror: writes the configuration for coturn. From then on its users get credentials.
     pub fn set_up_turn(self, options: &TurnOptions) -> Result<TurnView> {
         self.0.require_mirror(true)?;
-        let own_domain = || {
-            let https = self
-                .0
-                .host_call::<NodeAddresses>(HostCall::Addresses)
-                .ok()?
-                .https?;
-            Some(Url::parse(&https.origin).ok()?.host_str()?.to_owned())
+        let own: NodeAddresses = self.0.host_call(HostCall::Addresses).unwrap_or_default();
+        let own_domain = || Some(Url::parse(&own.https?.origin).ok()?.host_str()?.to_owned());
+        let options = TurnOptions {
+            internal_ip: options.internal_ip.or(own.lan_address),
+            ..options.clone()
         };
         let name = options.name.clone().or_else(own_domain);
-        TurnServer::configure(self.0.home(), &name.ok_or(HostError::TurnName)?, options)
+        TurnServer::configure(self.0.home(), &name.ok_or(HostError::TurnName)?, &options)
     }
 
     /// On a mirror: deletes that configuration.

@@ -127,6 +127,9 @@ pub struct NodeAddresses {
     /// Whether all its direct connections beyond the local network are WebSockets.
     #[serde(default)]
     pub websocket_only: bool,
+    /// Its computer's address in a private network.
+    #[serde(default)]
+    pub lan_address: Option<std::net::IpAddr>,
     /// Its HTTPS server.
     pub https: Option<super::view::HttpsStatus>,
 }

@@ -229,6 +229,15 @@ pub struct HttpsStatus {
 }
 
 impl HttpsStatus {
+    /// The URL of TURN over TLS on its port. Behind a proxy, which takes only HTTP, there is none.
+    pub(crate) fn turn_url(&self) -> Option<String> {
+        let url = url::Url::parse(&self.origin)
+            .ok()
+            .filter(|_| self.expires.is_some())?;
+        let (name, port) = (url.host_str()?, url.port_or_known_default()?);
+        Some(format!("turns:{name}:{port}?transport=tcp"))
+    }
+
     /// Its `problem` while it waits for a first certificate, and nothing has failed.
     pub const ISSUING: &str = "the first certificate has not been issued yet";
 

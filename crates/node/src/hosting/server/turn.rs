@@ -34,6 +34,8 @@ pub struct TurnOptions {
     pub port: Option<NonZeroU16>,
     /// Its public address, if the computer is behind NAT.
     pub external_ip: Option<IpAddr>,
+    /// The private address that the NAT forwards to. Defaults to the mirror's own.
+    pub internal_ip: Option<IpAddr>,
 }
 
 /// A mirror's TURN server.
@@ -111,9 +113,13 @@ impl TurnServer {
             _ => HEXLOWER.encode(&rng()?.bytes::<32>()),
         };
         let port = options.port.map_or(DEFAULT_PORT, NonZeroU16::get);
-        let external_ip = options
-            .external_ip
-            .map(|address| format!("external-ip={address}\n"));
+        // With the private address too, coturn relays between two of its own clients despite the deny list.
+        let external_ip = options.external_ip.map(|public| match options.internal_ip {
+            Some(private) if private.is_ipv4() == public.is_ipv4() => {
+                format!("external-ip={public}/{private}\n")
+            }
+            _ => format!("external-ip={public}\n"),
+        });
         let text = format!(
             include_str!("turnserver.conf"),
             name = name,

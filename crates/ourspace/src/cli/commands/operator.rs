@@ -43,6 +43,9 @@ pub(super) enum Action {
         /// Its public address, if this computer is behind NAT
         #[arg(long, value_name = "ADDRESS")]
         external_ip: Option<IpAddr>,
+        /// The private address that the NAT forwards to [default: the mirror's own]
+        #[arg(long, value_name = "ADDRESS", requires = "external_ip")]
+        internal_ip: Option<IpAddr>,
         /// Delete the configuration, and give out no more credentials
         #[arg(long, conflicts_with_all = ["name", "port", "external_ip"])]
         off: bool,
@@ -140,12 +143,14 @@ pub(super) fn run(
             name,
             port,
             external_ip,
+            internal_ip,
             ..
         } => {
             let server = operator.set_up_turn(&TurnOptions {
                 name: name.clone(),
                 port: *port,
                 external_ip: *external_ip,
+                internal_ip: *internal_ip,
             })?;
             context.output.answer(&server, describe_turn(&server))?;
             return Ok(Some(ExitCode::SUCCESS));
@@ -157,7 +162,10 @@ pub(super) fn run(
         Action::Admit { request, group } => {
             let group = group
                 .as_ref()
-                .map(|name| chat::find(node, name))
+                .map(|name| match node.snapshot()?.find_community(name) {
+                    Ok(id) => Ok(id),
+                    Err(_) => chat::find(node, name),
+                })
                 .transpose()?;
             block_on(operator.admit(request, group))?;
             return show_users(node, context).map(Some);
