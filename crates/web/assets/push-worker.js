@@ -14,6 +14,13 @@
 const pushWorker = /** @type {never} */ (globalThis);
 const APP = new URL(".", location.href).href;
 
+/** Records whether an alert is shown, for `tapped-alert.js`. @param {string} path @param {boolean} isShown */
+async function noteAlert(path, isShown) {
+  const shown = await caches.open("shown-alerts");
+  const key = `${APP}?${path}`;
+  await (isShown ? shown.put(key, new Response()) : shown.delete(key));
+}
+
 /** @param {string} payload */
 async function showAlert(payload) {
   const [, kind, ...tags] = payload.match(/^([cmn])(.{12})(.{12})$/) ?? [];
@@ -28,6 +35,7 @@ async function showAlert(payload) {
   const title = [sender?.name, group?.name].filter(Boolean).join(" · ");
   const options = { body: title && ({ c: names.call, n: names.notification }[kind] ?? names.message), tag: path, renotify: true };
   await pushWorker.registration.showNotification(title || (new URLSearchParams(location.search).get("text") ?? "OurSpace"), options);
+  await noteAlert(path, true);
 }
 
 /** @param {string} path */
@@ -46,5 +54,5 @@ pushWorker.addEventListener("push", (event) => event.waitUntil(showAlert(event.d
 pushWorker.addEventListener("notificationclick", (event) => {
   const { tag } = event.notification;
   event.notification.close();
-  event.waitUntil(openPage(tag.startsWith("/") ? tag : "/"));
+  event.waitUntil(Promise.all([openPage(tag.startsWith("/") ? tag : "/"), noteAlert(tag, false)]));
 });

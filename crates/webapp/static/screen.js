@@ -135,8 +135,9 @@ async function download(link) {
   const disposition = response.headers.get("Content-Disposition") ?? "";
   const name =
     (disposition.match(/filename\*=UTF-8''([^;]+)/) ?? disposition.match(/filename="([\w.-]+)"/))?.[1] ?? link.pathname.split("/").pop();
-  // With its own type, a stranger's file could be opened as a page of this origin.
-  const href = URL.createObjectURL(new Blob([await response.blob()], { type: "application/octet-stream" }));
+  // With its own type, a stranger's file could be opened as a page of this origin. iOS opens Calendar only for its type.
+  const type = response.headers.get("Content-Type")?.startsWith("text/calendar") ? "text/calendar" : "application/octet-stream";
+  const href = URL.createObjectURL(new Blob([await response.blob()], { type }));
   Object.assign(document.createElement("a"), { href, download: link.download || decodeURIComponent(name ?? "") }).click();
   setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_LIFETIME_MS);
 }

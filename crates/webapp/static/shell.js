@@ -3,6 +3,7 @@ import { discard as discardPreview } from "./preview.js";
 import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
 import { FOLDER, PAGES, find, showPage, showStart } from "./screen.js";
 import { normalize } from "./short-link.js";
+import { watchAlerts } from "./tapped-alert.js";
 import { DEVICE_LINK, checkBrowser, openShortLink, resumeJoin, takeLink, welcome } from "./welcome.js";
 
 const HAS_ACCOUNT = `account:${FOLDER}`;
@@ -66,6 +67,7 @@ function onPage(event) {
   };
   onhashchange = open;
   open();
+  watchAlerts();
 }
 
 /** Erases an unused account, if its page offers that. @param {Event} event */

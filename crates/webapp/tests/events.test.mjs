@@ -7,7 +7,7 @@ import { Phone } from "./phone.mjs";
 
 test("a phone posts and changes an event, answers another and hears of its cancellation", async (t) => {
   const { ada, invite } = await club(t);
-  const bea = await new Phone(t, { timezoneId: "Europe/Berlin" }).join(await invite(), "Bea");
+  const bea = await new Phone(t, { timezoneId: "Europe/Berlin", locale: "en-GB" }).join(await invite(), "Bea");
   await ada.sees('"state":"friends"', "friend", "list");
   await bea.go("/events");
   await bea.inspect("events-empty");
@@ -18,6 +18,7 @@ test("a phone posts and changes an event, answers another and hears of its cance
   await fill("start-time", "02:30");
   assert.match(await bea.app.locator("[name=start-time]").evaluate((input) => input.validationMessage), /clocks go forward/);
   await fill("start-time", "19:00");
+  await fill("end-date", "2041-03-31");
   await fill("end-time", "18:00");
   await fill("place", "Town hall");
   await bea.press("Post event");
@@ -47,7 +48,9 @@ test("a phone posts and changes an event, answers another and hears of its cance
   await bea.app.getByRole("button", { name: "Maybe", pressed: true }).waitFor();
   await bea.inspect("events");
   await ada.sees('"answer":"maybe"', "event", "guests", id);
+  await bea.page.evaluate("{ const make = URL.createObjectURL; URL.createObjectURL = (blob) => make((globalThis.saved = blob)); } 0");
   assert.match(readFileSync(await bea.download(bea.app.getByText("Add to calendar").first()), "utf8"), /DTSTART:20410111T000000Z/);
+  assert.equal(await bea.page.evaluate("saved.type"), "text/calendar");
   await ada.run("event", "cancel", id);
   await bea.go("/alerts");
   await bea.sees("canceled an event");

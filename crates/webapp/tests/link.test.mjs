@@ -139,6 +139,15 @@ test("a message to a closed app reaches the push service, and a push shows an al
   // A click goes to the open tab, or else to a new one.
   await worker.evaluate(`void openPage("${conversation}").catch(() => {})`);
   await bea.app.locator(".bubble", { hasText: "Are you there?" }).waitFor();
+  // On iOS a tap only removes the alert, and brings the app forward.
+  await bea.page.addInitScript("navigator.standalone = true");
+  await bea.page.reload();
+  await bea.go("/people");
+  await bea.page.evaluate(`caches.delete("shown-alerts")`);
+  await alertFor(payload);
+  await until("the alert's record", () => bea.page.evaluate(`caches.open("shown-alerts").then(async (all) => (await all.keys()).length)`));
+  await bea.page.evaluate(`document.dispatchEvent(new Event("visibilitychange"))`);
+  await bea.app.locator(".bubble", { hasText: "Are you there?" }).waitFor();
   await bea.close();
   await bea.open(`${bea.url}#${conversation}`);
   await bea.app.locator(".bubble", { hasText: "Are you there?" }).waitFor();
