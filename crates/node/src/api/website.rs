@@ -176,9 +176,7 @@ impl Site<'_> {
     /// Writes the website to a folder, and with `keep_updated` again after each change while the node runs.
     pub fn publish(self, folder: &Path, keep_updated: bool) -> Result<WebsiteReport> {
         if folder.is_relative() {
-            return Err(WebsiteError::Invalid(
-                "the folder must be an absolute path".to_owned(),
-            ));
+            return Err(WebsiteError::Relative);
         }
         let report = write::write(self.0.home(), folder, &mut |_| ControlFlow::Continue(()))?;
         if keep_updated {
@@ -215,6 +213,12 @@ pub struct WebLinks {
 }
 
 impl WebLinks {
+    /// The URL of the website, on a mirror if it is on one.
+    #[must_use]
+    pub fn website(&self) -> Option<&str> {
+        self.website.as_deref()
+    }
+
     /// An invite link or an invitation within the URL of the Follow page, or as it is without a website.
     #[must_use]
     pub fn invite(&self, link: &str) -> String {

@@ -60,7 +60,8 @@ impl Article {
         }
         let is_prose = |block: &&str| !block.trim_start().starts_with(['#', '!', '`', '|']);
         let first = item.text.split("\n\n").find(is_prose).unwrap_or_default();
-        let plain = markdown::plain_text_of_html(&markdown::note_html(first));
+        let plain =
+            markdown::plain_text_of_html(&super::math::simplify(&markdown::note_html(first)));
         let mut parts = plain.split("[^");
         let start = parts.next().into_iter();
         let text: String = start

@@ -55,6 +55,18 @@ pub fn typeset(html: String) -> String {
     typeset.unwrap_or(html)
 }
 
+/// Prepares the renderer's output for plain text. A formula that reads as it is written stays, and any other becomes an ellipsis.
+pub(super) fn simplify(html: &str) -> String {
+    FORMS
+        .into_iter()
+        .fold(html.to_owned(), |html, (open, close, _)| {
+            html::replace(&html, open, close, |tex| {
+                let is_plain = !tex.contains(['\\', '{', '^', '_']);
+                Some(if is_plain { tex } else { "…" }.to_owned())
+            })
+        })
+}
+
 /// Keeps the elements and attributes of MathML's layout. Pages allow no inline styles, so the
 /// alignment of cells becomes a class.
 fn sanitize(mathml: &str) -> String {

@@ -40,6 +40,12 @@ pub struct PlannedPost {
 ourspace_store::redacted_debug!(PlannedPost);
 
 impl PlannedPost {
+    /// The options of its poll, if it has one.
+    #[must_use]
+    pub fn poll_options(&self) -> &[String] {
+        self.poll.as_ref().map_or(&[], |poll| &poll.options)
+    }
+
     /// The post's audience and relation, as a composer takes them.
     pub(crate) fn destination(&self) -> (Option<&str>, Relation) {
         match (self.reply.clone(), self.quote.clone()) {

@@ -90,7 +90,11 @@ pub struct Website {
     /// Newest first.
     pub(super) articles: Vec<Story>,
     pub(super) notes: Vec<Item>,
+    /// The author's own continuations of each post, oldest first.
+    pub(super) threads: BTreeMap<ItemId, Vec<Item>>,
     pub(super) replies: Replies,
+    /// A BCP 47 tag.
+    pub(super) language: String,
     /// The names of mentioned accounts.
     pub(super) names: BTreeMap<Account, String>,
     /// By path. That of an HTML page is empty or ends with a slash.
@@ -252,7 +256,9 @@ impl Website {
         let mut site = Self {
             account,
             replies: chosen_replies(reader, account, &settings)?,
-            labels: Labels::of(profile.language.value.as_deref().unwrap_or_default()),
+            labels: Labels::of(""),
+            language: String::new(),
+            threads: BTreeMap::new(),
             settings,
             profile,
             articles: Vec::new(),
@@ -265,13 +271,16 @@ impl Website {
             previews: Mutex::default(),
             bytes: 0,
         };
-        site.read_posts(reader)?;
+        let own_replies = site.read_posts(reader)?;
+        site.join_threads(own_replies);
+        site.choose_language();
         let replies = site.replies.values().flatten().map(|(_, item)| item);
         let items = site
             .articles
             .iter()
             .map(|story| &story.item)
             .chain(&site.notes)
+            .chain(site.threads.values().flatten())
             .chain(replies);
         for &who in items
             .flat_map(|item| &item.labels.mentions)
@@ -284,7 +293,47 @@ impl Website {
         Ok(site)
     }
 
-    fn read_posts(&mut self, reader: &Reader<'_>) -> Result<(), ReadError> {
+    /// The profile's language, or else that of the newest post that has one.
+    fn choose_language(&mut self) {
+        let posts = self
+            .articles
+            .iter()
+            .map(|story| &story.item)
+            .chain(&self.notes);
+        let newest = posts
+            .filter(|item| item.labels.language.is_some())
+            .max_by_key(|item| item.date);
+        let of_post = newest.and_then(|item| item.labels.language.as_deref());
+        self.language = self
+            .profile
+            .language
+            .value
+            .as_deref()
+            .or(of_post)
+            .unwrap_or("en")
+            .to_owned();
+        self.labels = Labels::of(&self.language);
+    }
+
+    /// Adds to each post the replies that lead back to it through the author's own posts alone.
+    fn join_threads(&mut self, replies: Vec<(ItemId, Item)>) {
+        let posts = self
+            .articles
+            .iter()
+            .map(|story| &story.item)
+            .chain(&self.notes);
+        let mut roots = BTreeMap::from_iter(posts.map(|item| (item.id, item.id)));
+        for (parent, item) in replies.into_iter().rev() {
+            if let Some(&root) = roots.get(&parent) {
+                roots.insert(item.id, root);
+                self.threads.entry(root).or_default().push(item);
+            }
+        }
+    }
+
+    /// Reads the posts. Returns the author's replies to their own items, newest first, each with its parent.
+    fn read_posts(&mut self, reader: &Reader<'_>) -> Result<Vec<(ItemId, Item)>, ReadError> {
+        let mut own_replies = Vec::new();
         let mut before = None;
         let limit = if self.mirror.is_some() {
             MAX_HOSTED_BYTES
@@ -294,13 +343,21 @@ impl Website {
         loop {
             let page = reader.timeline(self.account, before, 256)?;
             let Some(last) = page.last().filter(|_| self.bytes < limit) else {
-                return Ok(());
+                return Ok(own_replies);
             };
             before = Some(last.key());
-            for item in page
-                .into_iter()
-                .filter(|item| item.kind == Kind::Post && !block_lists::is_entry(item))
-            {
+            for item in page {
+                if item.kind == Kind::Reply
+                    && let Some(&Target::Item(author, parent)) =
+                        item.about.as_ref().map(|about| &about.target)
+                    && author == self.account
+                {
+                    self.bytes += size(&item);
+                    own_replies.push((parent, item));
+                    continue;
+                } else if item.kind != Kind::Post || block_lists::is_entry(&item) {
+                    continue;
+                }
                 self.has_episodes |= podcast::is_episode(&item);
                 if item.title.is_some() {
                     let fields = Article::of(&item)

@@ -18,5 +18,6 @@ pub(crate) mod write;
 
 pub use content::{FEED, Website};
 pub(crate) use content::{OnMirror, article_path, chosen_replies};
+pub use pages::DATE_SCRIPT;
 pub use settings::{Theme, WebsiteChange, WebsiteError, WebsiteSettings};
 pub use write::{WebsiteReport, feed_folder};

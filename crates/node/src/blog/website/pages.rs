@@ -26,6 +26,9 @@ use crate::{
     payments::chains::{self, ETHEREUM},
 };
 
+/// The script that shows a page's times on the reader's clock.
+pub const DATE_SCRIPT: &str = include_str!("../../../templates/dates.js");
+
 #[derive(Template)]
 #[template(path = "article.html")]
 struct ArticlePage<'s> {
@@ -193,7 +196,7 @@ impl Website {
             ),
             Page::Script => Some(include_str!("../../../templates/search.js").to_owned()),
             Page::FollowScript => Some(include_str!("../../../templates/follow.js").to_owned()),
-            Page::DateScript => Some(include_str!("../../../templates/dates.js").to_owned()),
+            Page::DateScript => Some(DATE_SCRIPT.to_owned()),
             Page::SearchIndex => Some(self.search_index()),
             Page::Rss => super::rss::render(self),
             Page::Sitemap => Some(self.sitemap()),
@@ -266,9 +269,11 @@ impl Website {
     fn search_index(&self) -> String {
         let words = |item: &Item| {
             let mut seen = HashSet::with_capacity(item.text.len() / 8);
-            let all = item
-                .text
-                .split_ascii_whitespace()
+            let thread = self.threads.get(&item.id).into_iter().flatten();
+            let all = [item]
+                .into_iter()
+                .chain(thread)
+                .flat_map(|one| one.text.split_ascii_whitespace())
                 .chain(item.labels.tags.iter().map(String::as_str));
             all.filter(|word| seen.insert(*word))
                 .collect::<Vec<_>>()
@@ -340,7 +345,7 @@ impl Website {
             .collect();
         (
             layout,
-            serde_json::to_vec(item).ok(),
+            serde_json::to_vec(&(item, page.v.thread(item))).ok(),
             neighbors,
             replies,
             names,

@@ -24,7 +24,10 @@ struct Channel<'s> {
 }
 
 #[derive(Template)]
-#[template(path = "content.html")]
+#[template(
+    source = r#"{% include "content.html" %}{% include "thread.html" %}"#,
+    ext = "html"
+)]
 struct Content<'s> {
     v: &'s View<'s>,
     item: &'s Item,

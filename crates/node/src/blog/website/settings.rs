@@ -37,6 +37,9 @@ pub enum WebsiteError {
     /// Invalid input, which the user can correct.
     #[error("{0}")]
     Invalid(String),
+    /// The node may run in any working directory.
+    #[error("the folder must be an absolute path")]
+    Relative,
     #[error(transparent)]
     Export(#[from] ExportError),
     #[error(transparent)]

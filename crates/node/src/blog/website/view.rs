@@ -16,7 +16,10 @@ use super::{
     content::{CALENDAR, FEED, RSS, Story, Website, event_path, tag_path},
     previews::first_image,
 };
-use crate::blog::articles;
+use crate::{
+    blog::articles,
+    publishing::{events, polls::Poll},
+};
 
 /// A path as part of a URL. Paths hold no reserved ASCII characters.
 pub(super) fn encoded(path: &str) -> String {
@@ -186,14 +189,25 @@ impl View<'_> {
         Some((event, self.link(&event_path(item.id))))
     }
 
+    /// The options of a post's poll, which a feed reader finds in its text.
+    pub(super) fn poll(&self, item: &Item) -> Option<Vec<String>> {
+        let poll = Poll::of(item).filter(|_| self.path != RSS)?;
+        Some(poll.options)
+    }
+
     pub(super) fn calendar(&self) -> String {
-        self.link(CALENDAR)
+        // Only a `webcal:` link subscribes, and so receives cancellations.
+        match self.site.settings.url.strip_prefix("https:") {
+            Some(rest) => format!("webcal:{rest}{CALENDAR}"),
+            None => self.link(CALENDAR),
+        }
     }
 
     /// The HTML of the author's post.
     pub(super) fn text(&self, item: &Item) -> String {
-        let description = self.event(item).map(|(event, _)| Item {
-            text: event.strip(&item.text).to_owned(),
+        let own_text = events::own_text(item);
+        let description = (self.path != RSS && own_text != item.text).then(|| Item {
+            text: own_text.to_owned(),
             ..item.clone()
         });
         let item = description.as_ref().unwrap_or(item);
@@ -247,7 +261,16 @@ impl View<'_> {
             .collect()
     }
 
-    pub(super) fn replies(&self, item: &Item) -> &[(String, Item)] {
-        self.site.replies.get(&item.id).map_or(&[], Vec::as_slice)
+    /// The further posts of a thread.
+    pub(super) fn thread(&self, item: &Item) -> &[Item] {
+        self.site.threads.get(&item.id).map_or(&[], Vec::as_slice)
+    }
+
+    /// The replies that the author has chosen, apart from those.
+    pub(super) fn replies(&self, item: &Item) -> Vec<&(String, Item)> {
+        let chosen = self.site.replies.get(&item.id).into_iter().flatten();
+        chosen
+            .filter(|(_, reply)| !self.thread(item).contains(reply))
+            .collect()
     }
 }
