@@ -116,6 +116,9 @@ pub fn message(bytes: &[u8]) {
     if let Ok(hint) = message::returned::Returned::from_bytes(bytes) {
         assert_eq!(hint.to_bytes(), bytes, "one hint, two spellings");
     }
+    if let Ok(ack) = message::ack::Ack::from_bytes(bytes) {
+        assert_eq!(ack.to_bytes(), bytes, "one acknowledgment, two spellings");
+    }
     if let Ok(proof) = message::proof::Proof::from_bytes(bytes) {
         assert_eq!(proof.to_bytes(), bytes, "one proof, two spellings");
         assert_eq!(ourspace_protocol::host::pass::verify(&proof.pass, ""), None);

@@ -50,6 +50,11 @@ def one_of(*words: str) -> Parser:
     return checked(sources.string, lambda word: word in words)
 
 
+def parse_avatar(value: Any) -> Any:
+    demand(len(unbase64(encoded()(value))) <= 3000)
+    return value
+
+
 def parse_name(value: Any) -> str:
     return items.line(value, 320)
 
@@ -116,10 +121,11 @@ VALID_ON = {
     "access": ("link",),
     "sealed": ("sealed_item", "setting", "member_key"),
 }
-PLAINTEXT = fields({}, name=parse_name, body=BODY)
+PLAINTEXT = fields({}, name=parse_name, avatar=parse_avatar, body=BODY)
 CONTENT = fields(
     {"community": GROUP_ID, "body": BODY},
     **{"under": ID, "pass": PASS, "salt": ID, "name": parse_name, "round": U32},
+    avatar=parse_avatar,
     **PRIVATE_KEYS,
     hints=at_most(10, encoded(8)),
 )

@@ -171,7 +171,10 @@ MESSAGE = fields(
     device_key=encoded(),
     name=lambda name: name if name == "" else items.line(name),
 )
-PROOF = fields({"name": sources.string, "grant": encoded(), "signature": encoded()})
+PROOF = fields(
+    {"name": sources.string, "grant": encoded(), "signature": encoded()},
+    avatar=fields({"webp": encoded(), "signature": encoded(64)}),
+)
 PLAINTEXT = fields({"item": items.valid_item}, files=parse_files, proof=PROOF)
 
 
@@ -280,8 +283,14 @@ def proven_author(proof: Json, item: Json) -> str:
         signed += (canonical(item) + proof["name"]).encode()
         demand(signer_of(signed, unbase64(proof["signature"])) == grant["device"])
         demand(items.written(item) <= grant["expires_at"])
+        avatar = proof.get("avatar")
+        if avatar:
+            signed = b"ourspace/reply-avatar/1" + unbase64(proof["signature"])
+            signed += unbase64(avatar["webp"])
+            demand(signer_of(signed, unbase64(avatar["signature"])) == grant["device"])
     with failing_as("content"):
         demand(proof["name"] == "" or items.line(proof["name"]))
+        demand(not avatar or len(unbase64(avatar["webp"])) <= 3000)
     return str(grant["account"])
 
 

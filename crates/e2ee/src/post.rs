@@ -28,9 +28,31 @@ use crate::{
 const TAGS: &[u8] = b"ourspace/post-tags/1";
 const KEY: &[u8] = b"ourspace/post-key/1";
 const PROOF: &[u8] = b"ourspace/reply/1";
+const AVATAR: &[u8] = b"ourspace/reply-avatar/1";
 const RELAY: &[u8] = b"ourspace/relay/1";
 /// The largest plaintext: the JSON of a [`Post`].
 pub const MAX_PLAINTEXT: usize = 40 * 1024;
+
+/// The most bytes of the profile image that comes with a reply or an entry of a community.
+pub const MAX_AVATAR: usize = 3_000;
+
+/// A small profile image in WebP. It is empty after its removal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Avatar(#[serde(with = "encoding::base64")] pub Vec<u8>);
+
+impl Avatar {
+    pub(crate) fn is_valid(&self) -> bool {
+        self.0.len() <= MAX_AVATAR
+    }
+}
+
+/// An image with its author's signature, which binds it to one proof.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct SignedAvatar {
+    webp: Avatar,
+    #[serde(with = "encoding::base64")]
+    signature: [u8; 64],
+}
 
 /// An author and the ID of one of their items.
 pub type PostId = (Account, ItemId);
@@ -43,6 +65,8 @@ pub type FileKeys = BTreeMap<String, FileKey>;
 pub struct Proof {
     /// The author's display name; may be empty.
     pub name: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    avatar: Option<SignedAvatar>,
     #[serde(with = "encoding::base64")]
     grant: Vec<u8>,
     #[serde(with = "encoding::base64")]
@@ -80,6 +104,7 @@ impl Proof {
     pub fn sign(
         item: &Item,
         name: String,
+        avatar: Option<Avatar>,
         grant: &SignedGrant,
         device: &dyn Signer,
     ) -> Result<Self, Invalid> {
@@ -90,11 +115,23 @@ impl Proof {
             json.as_bytes(),
             name.as_bytes(),
         ];
+        let signature = encoding::sign(device, &signed)?;
+        let sign_avatar = |webp: Avatar| {
+            let signature = encoding::sign(device, &[AVATAR, &signature, &webp.0])?;
+            Ok::<_, Invalid>(SignedAvatar { webp, signature })
+        };
         Ok(Self {
-            signature: encoding::sign(device, &signed)?,
+            avatar: avatar.map(sign_avatar).transpose()?,
+            signature,
             grant: grant.to_bytes(),
             name,
         })
+    }
+
+    /// The author's profile image.
+    #[must_use]
+    pub fn avatar(&self) -> Option<&Avatar> {
+        self.avatar.as_ref().map(|one| &one.webp)
     }
 
     /// The account that signed the item.
@@ -109,12 +146,22 @@ impl Proof {
             json.as_bytes(),
             self.name.as_bytes(),
         ];
+        let avatar_signer = |one: &SignedAvatar| {
+            encoding::signer(one.signature, &[AVATAR, &self.signature, &one.webp.0])
+        };
         if encoding::signer(self.signature, &signed)? != grant.device
+            || self
+                .avatar
+                .as_ref()
+                .map_or(Ok(grant.device), avatar_signer)?
+                != grant.device
             || item.written() > grant.expires_at
         {
             return Err(Invalid::Signature);
         }
-        match self.name.is_empty() || forms::line("name", &self.name, limits::LINE_BYTES).is_ok() {
+        let is_name =
+            self.name.is_empty() || forms::line("name", &self.name, limits::LINE_BYTES).is_ok();
+        match is_name && self.avatar().is_none_or(Avatar::is_valid) {
             true => Ok(grant.account),
             false => Err(Invalid::Content),
         }

@@ -317,7 +317,7 @@ fn a_reply_is_signed_until_its_grant_expires() {
     assert_limit(bea.grant.grant.expires_at, |date| {
         let mut item = reply(&bea, (ACCOUNT, ID)).item;
         item.date = date;
-        let proof = post::Proof::sign(&item, String::new(), &bea.grant, &bea.device).unwrap();
+        let proof = post::Proof::sign(&item, String::new(), None, &bea.grant, &bea.device).unwrap();
         let carrier = (bea.account, item.id);
         let mut signed = plain(item);
         signed.proof = Some(proof);

@@ -65,7 +65,7 @@ pub(crate) fn reply(by: &Person, (account, id): PostId) -> Post {
         thread: None,
         value: None,
     });
-    let proof = Proof::sign(&item, "Bea".to_owned(), &by.grant, &by.device).unwrap();
+    let proof = Proof::sign(&item, "Bea".to_owned(), None, &by.grant, &by.device).unwrap();
     Post {
         proof: Some(proof),
         ..plain(item)

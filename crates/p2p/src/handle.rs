@@ -65,6 +65,7 @@ pub(crate) enum Command {
     Publish(Arc<Announcement>),
     Learnt(Arc<Announcement>),
     Older(Account, Box<Option<Verified<SignedRecord>>>),
+    Acknowledge(Account, Vec<Verified<SignedRecord>>),
     Privacy(Box<Privacy>),
     Count(&'static str),
     Put(Account, oneshot::Sender<Stored>),
@@ -167,6 +168,8 @@ pub enum Event {
         /// The sender's peer ID.
         from: String,
     },
+    /// A peer has the tree of this record of the user's.
+    Acknowledged(Box<Verified<SignedRecord>>),
     /// An unverified mailbox message.
     Mail {
         /// The sender's peer ID.
@@ -426,6 +429,14 @@ impl Push for Node {
         record: Option<Verified<SignedRecord>>,
     ) -> BoxFuture<'_, ()> {
         self.quietly(Command::Older(account, Box::new(record)))
+    }
+
+    fn acknowledge(
+        &self,
+        account: Account,
+        records: Vec<Verified<SignedRecord>>,
+    ) -> BoxFuture<'_, ()> {
+        self.quietly(Command::Acknowledge(account, records))
     }
 
     fn count(&self, what: &'static str) -> BoxFuture<'_, ()> {

@@ -224,6 +224,10 @@ async fn route(delivery: &Delivery, event: Event) {
             );
             Letter::News(announcement)
         }
+        Event::Acknowledged(record) => {
+            // Sending fails only during shutdown.
+            return drop(delivery.inputs.send(Input::Acknowledged(record)).await);
+        }
         Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
         Event::Met { peer, accounts } => {
             delivery.home.changes().note_provider(&accounts);

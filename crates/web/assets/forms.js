@@ -7,6 +7,8 @@ const TYPED = "textarea, input:not([type=hidden], [type=checkbox], [type=radio])
 
 /** The key of each form's request that has got no response yet, and what that asked for. @type {WeakMap<HTMLFormElement, [string, string]>} */
 const unanswered = new WeakMap();
+/** The same for the last request, whose form a live update may replace. @type {[string, string] | undefined} */
+let lastUnanswered;
 
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 /** A control that is named `action` hides the form's property. @param {HTMLFormElement} form @param {HTMLElement | null} [submitter] */
@@ -23,9 +25,9 @@ export const lock = (form, isLocked) => void (form.ariaBusy = isLocked ? "true" 
  */
 export async function send(form, body, { url = actionOf(form), headers = { "X-Part": "1" }, keepalive } = {}) {
   const content = JSON.stringify([url, ...body], (_, value) => (value instanceof File ? [value.name, value.size] : value));
-  const [known, before] = unanswered.get(form) ?? [];
+  const [known, before] = unanswered.get(form) ?? lastUnanswered ?? [];
   const key = (before === content && known) || newKey();
-  unanswered.set(form, [key, content]);
+  unanswered.set(form, (lastUnanswered = [key, content]));
   // A post's key is stored with it, and so outlasts a restart of the node.
   if (form.matches(".composer")) body.set("once", key);
   lock(form, true);
@@ -34,6 +36,7 @@ export async function send(form, body, { url = actionOf(form), headers = { "X-Pa
     // A response that is cut off counts as none.
     await response.clone().arrayBuffer();
     unanswered.delete(form);
+    lastUnanswered = undefined;
     return Object.assign(response, { key });
   } finally {
     lock(form, false);
@@ -80,12 +83,30 @@ async function submitChecked(form, submitter) {
 function question(form, button) {
   const { sure = form.dataset.swap, what } = button?.dataset ?? {};
   const text = sure || (what === undefined ? "" : `${button?.textContent}?`);
-  const post = form.closest("article")?.querySelector("h2, .text")?.textContent?.trim().slice(0, 80);
+  const post = form.closest("article, form.card")?.querySelector("article h2, .text")?.textContent?.trim().slice(0, 80);
   return text && [what || post, text].filter(Boolean).join("\n\n");
+}
+
+/** Refuses a text that is too long, which `maxlength` would cut without a word, and counts characters instead of UTF-16 units. */
+function watchLengths() {
+  const message = document.getElementById("said")?.dataset.tooLong;
+  if (!message) return;
+  addEventListener("beforeinput", ({ target }) => {
+    if (!(target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement) || target.maxLength < 0) return;
+    const limit = target.maxLength;
+    target.removeAttribute("maxlength");
+    target.addEventListener("input", () => {
+      const length = [...target.value].length;
+      target.setCustomValidity(length > limit ? `${message} (${length}/${limit})` : "");
+    });
+  });
 }
 
 /** @param {(error: unknown) => void} report Says that the node could not be reached. */
 export function watchForms(report) {
+  watchLengths();
+  // A browser cannot show its message beside a field in a closed panel.
+  addEventListener("invalid", ({ target }) => /** @type {Element} */ (target).closest("details")?.setAttribute("open", ""), true);
   addEventListener(
     "submit",
     (event) => {

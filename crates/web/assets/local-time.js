@@ -32,17 +32,19 @@ export function offsetFor(input, time, known) {
   input.setCustomValidity(all?.length === 0 ? (texts.skipped ?? "") : "");
   let choice = choices.get(input);
   if (choice?.dataset.time !== time) {
-    choice?.remove();
+    choice?.parentElement?.remove();
     choices.delete(input);
     choice = undefined;
   }
   if (all?.length === 2 && !choice) {
-    choice = Object.assign(document.createElement("select"), { required: true, ariaLabel: texts.repeated ?? "" });
+    choice = Object.assign(document.createElement("select"), { required: true });
     choice.dataset.time = time;
-    const label = new Intl.DateTimeFormat(locale, { hour: "numeric", minute: "2-digit", timeZoneName: "long" });
+    const label = new Intl.DateTimeFormat(locale, { hour: "numeric", minute: "2-digit", timeZoneName: "short" });
     const option = (/** @type {Date} */ at) => new Option(label.format(at), offsetOf(at), false, at.getTime() === known?.getTime());
-    choice.append(new Option(texts.repeated, ""), ...all.map(option));
-    input.after(choice);
+    choice.append(new Option(), ...all.map(option));
+    const question = Object.assign(document.createElement("label"), { className: "repeated", textContent: texts.repeated ?? "" });
+    question.append(choice);
+    (input.closest("label") ?? input).after(question);
     choices.set(input, choice);
   }
   return choice?.value ?? (all?.[0] ? offsetOf(all[0]) : "");

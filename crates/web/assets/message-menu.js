@@ -81,7 +81,11 @@ async function act(bubble, button) {
   const text = [...bubble.querySelectorAll("p")].at(-1)?.textContent ?? bubble.querySelector(".files img")?.getAttribute("alt") ?? "";
   const action = button.value;
   menu.close();
-  if (button.dataset.confirm && !confirm(`${button.dataset.confirm} ${album.length > 1 ? button.form?.dataset.album : ""}`)) return;
+  if (
+    button.dataset.confirm &&
+    !confirm(`${text.slice(0, 80)}\n\n${button.dataset.confirm} ${album.length > 1 ? button.form?.dataset.album : ""}`)
+  )
+    return;
   if (action === "react") react(bubble, button.textContent ?? "");
   else if (action === "pick") (await import("./emoji.js")).choose(button, (emoji) => react(bubble, emoji));
   else if (action === "copy") await copy(text, "");

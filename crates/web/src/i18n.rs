@@ -93,7 +93,7 @@ const READER: [&str; 30] = [
 /// The `READER` messages as a JavaScript module, by language and key. `{x}` is a name placeholder.
 pub(crate) fn of_reader() -> String {
     let languages = ALL.iter().map(|language| {
-        let words = Locale(language, DateOrder::default());
+        let words = Locale(language, DateOrder::default(), None);
         let texts = READER.iter().map(|key| (*key, words.x(key, "{x}")));
         let direction = ("dir", words.direction().to_owned());
         let texts: BTreeMap<&str, String> = texts.chain([direction]).collect();
@@ -128,9 +128,9 @@ macro_rules! numbers {
 
 numbers!(i32, u32, u64, usize);
 
-/// The translated messages of one language.
+/// The translated messages of one language, the order of dates, and the user's language, which may have no translation.
 #[derive(Clone, Copy)]
-pub(crate) struct Locale(&'static Language, DateOrder);
+pub(crate) struct Locale(&'static Language, DateOrder, Option<[u8; 2]>);
 
 /// Whether the browser's region writes the month before the day.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -151,7 +151,7 @@ impl Locale {
     pub(crate) fn of(tag: &str) -> Option<Self> {
         ALL.iter()
             .find(|one| one.tag == tag)
-            .map(|one| Self(one, DateOrder::default()))
+            .map(|one| Self(one, DateOrder::default(), tag.as_bytes().try_into().ok()))
     }
 
     /// Chooses a locale from `Accept-Language`.
@@ -169,18 +169,26 @@ impl Locale {
             Some("en" | "en-US" | "en-CA" | "en-PH") => DateOrder::MonthFirst,
             _ => DateOrder::DayFirst,
         };
-        Self(found.unwrap_or_else(Self::english).0, order)
+        let first = wanted.unwrap_or_default().split([',', ';', '-']).next();
+        let spoken = <[u8; 2]>::try_from(first.unwrap_or_default().as_bytes()).ok();
+        let spoken = spoken.filter(|tag| tag.iter().all(u8::is_ascii_lowercase));
+        Self(found.unwrap_or_else(Self::english).0, order, spoken)
     }
 
     /// Another language in the same region.
     pub(crate) fn switched_to(self, tag: &str) -> Option<Self> {
-        Self::of(tag).map(|other| Self(other.0, self.1))
+        Self::of(tag).map(|other| Self(other.0, self.1, other.2))
+    }
+
+    /// The tag of the language that the user has chosen for the app, or else for their browser.
+    pub(crate) fn spoken(self) -> Option<String> {
+        String::from_utf8(self.2?.into()).ok()
     }
 
     pub(crate) fn english() -> Self {
         let first: &'static [Language] = &ALL;
         #[expect(clippy::indexing_slicing, reason = "English is always there")]
-        Self(&first[0], DateOrder::default())
+        Self(&first[0], DateOrder::default(), None)
     }
 
     /// The tag and native name of every language.

@@ -68,6 +68,9 @@ pub struct PeopleList {
     pub name: String,
     /// At most 100.
     pub accounts: BTreeSet<Account>,
+    /// To rename a list: its name until now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_name: Option<String>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -80,7 +83,11 @@ impl From<Lists> for PeopleLists {
         Self {
             lists: lists
                 .into_iter()
-                .map(|(name, accounts)| PeopleList { name, accounts })
+                .map(|(name, accounts)| PeopleList {
+                    name,
+                    accounts,
+                    previous_name: None,
+                })
                 .collect(),
         }
     }

@@ -7,7 +7,7 @@
 {% for post in page.posts %}<item>{% if let Some(title) = post.item.title %}<title>{{ title }}</title>{% endif %}
 <link>{{ base }}#{{ post.item.id }}</link>
 <guid isPermaLink="false">{{ self::uri(post) }}</guid>
-<dc:creator>{{ self::author(post) }}</dc:creator>
+<dc:creator>{{ self::author(page, post) }}</dc:creator>
 <pubDate>{{ self::rfc822(*post.item.date) }}</pubDate>
-<description>{{ self::body(base, post) }}</description></item>
+<description>{{ self::body(base, post, None) }}</description></item>
 {% endfor %}</channel></rss>

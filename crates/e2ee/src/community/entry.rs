@@ -15,7 +15,7 @@ use crate::{
     chat::MessageId,
     device::{self, DeviceKey},
     group::{GroupId, Pass},
-    post::PostId,
+    post::{Avatar, PostId},
 };
 
 const TYPE: u8 = 12;
@@ -70,6 +70,9 @@ pub struct Content {
     /// The author's name, since members do not follow each other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// The author's profile image, when they join and after it has changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub avatar: Option<Avatar>,
     /// One more than that of the entry that this replaces. Dates are claims, and decide nothing between those.
     #[serde(default)]
     pub round: u32,
@@ -95,6 +98,7 @@ impl Content {
             pass: None,
             salt: None,
             name: None,
+            avatar: None,
             round: 0,
             new_key: None,
             access: None,
@@ -119,6 +123,7 @@ impl Content {
         let content: Self = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
         let is_valid = content.body.is_valid()
             && content.name.as_deref().is_none_or(is_name)
+            && content.avatar.as_ref().is_none_or(Avatar::is_valid)
             && content
                 .pass
                 .is_none_or(|pass| pass.is_for(content.community, author, 0))

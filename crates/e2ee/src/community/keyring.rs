@@ -18,7 +18,11 @@ use super::{
         KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, SLOT_BYTES, Sealed, Wrapped,
     },
 };
-use crate::{Invalid, Key, Rng, chat::MessageId, post::FileKeys};
+use crate::{
+    Invalid, Key, Rng,
+    chat::MessageId,
+    post::{Avatar, FileKeys},
+};
 
 const CHECK: &[u8] = b"ourspace/community-check/1";
 const MASK: &[u8] = b"ourspace/community-mask/1";
@@ -32,6 +36,8 @@ const PADDING: usize = 256;
 struct Plaintext {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     name: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    avatar: Option<Avatar>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     body: Option<Body>,
     #[serde(default, skip_serializing_if = "FileKeys::is_empty")]
@@ -261,7 +267,7 @@ impl Keyring {
         Some(Key(Key(sha256(&all)).derive(&[CONTENT, &sealed.salt.0])))
     }
 
-    /// Encrypts the author's name, and an item or a setting, with all heads. `None` if one of those is missing.
+    /// Encrypts the author's name and image, and an item or a setting, with all heads. `None` if one of those is missing.
     pub fn seal(
         &self,
         graph: &KeyGraph,
@@ -273,6 +279,7 @@ impl Keyring {
         let outer = content.body.outer(files);
         let plaintext = Plaintext {
             name: content.name.take(),
+            avatar: content.avatar.take(),
             body: outer.map(|outer| std::mem::replace(&mut content.body, outer)),
             files: files.clone(),
         };
@@ -303,6 +310,7 @@ impl Keyring {
             key.open(0, &aad(&entry.content, entry.author), &mut json)?;
             let plaintext = Plaintext::parse(&json, &entry.content.body)?;
             entry.content.name = plaintext.name;
+            entry.content.avatar = plaintext.avatar;
             entry.content.body = plaintext.body.unwrap_or(entry.content.body);
             files = plaintext.files;
         }
@@ -322,7 +330,9 @@ impl Plaintext {
             Some(body) => body.is_valid() && body.outer(&one.files).as_ref() == Some(outer),
             None => matches!(outer, Body::MemberKey { .. }),
         };
-        let is_valid = is_valid && one.name.as_deref().is_none_or(is_name);
+        let is_valid = is_valid
+            && one.name.as_deref().is_none_or(is_name)
+            && one.avatar.as_ref().is_none_or(Avatar::is_valid);
         is_valid.then_some(one).ok_or(Invalid::Content)
     }
 }

@@ -207,10 +207,13 @@ impl Messages<'_> {
     ) -> Result<MessageView, ChatError> {
         self.in_conversation(to, |writer| {
             let private = writer.private();
-            details
-                .reply_to
-                .map(|id| find(private, to.peer, id))
-                .transpose()?;
+            // The quoted message may have been deleted while the reply was typed.
+            if let Some(id) = details.reply_to {
+                let quoted = private.message(to.peer, id)?;
+                quoted
+                    .filter(|one| !matches!(one.body, MessageBody::Call(_)))
+                    .ok_or(MessageError::NotFound)?;
+            }
             if stage.is_none()
                 && details.event.is_none()
                 && Group::load(private, to.peer)?.is_some_and(|group| group.only_appends())
@@ -398,6 +401,12 @@ impl Messages<'_> {
                 conversation::arrange(writer, peer, now, change.pinned, change.archived)?;
             }
             match (seconds, Group::load(writer.private(), peer)?) {
+                (Some(seconds), Some(group)) if seconds == group.timer() => Ok(()),
+                (Some(seconds), None)
+                    if seconds == conversation::timer(writer.private(), peer)? =>
+                {
+                    Ok(())
+                }
                 (Some(seconds), Some(group)) => {
                     manage::edit(self.0.home(), writer, group, now, |editor| {
                         editor.set_timer(seconds)

@@ -3,9 +3,12 @@
 //! Anyone can take any display name, so a name counts only if exactly one candidate has it, and an
 //! exact match does not beat a partial one. Payments never accept display names.
 
+use std::collections::BTreeSet;
+
 use ourspace_protocol::account::Account;
 use ourspace_store::KnownName;
 use ourspace_text::fold::fold;
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use crate::{handle::snapshot::Snapshot, reading::read::ReadError};
 
@@ -106,8 +109,8 @@ impl Snapshot<'_> {
         Ok(self.reader.known_names(self.own, strangers)?)
     }
 
-    /// Whether a name alone identifies an account: the user's own, a follow, a friend or a fellow member
-    /// of a group, whose name nobody else has. A name that could imitate another never does.
+    /// Whether a name alone identifies an account: no other known account has it, and it could imitate none.
+    /// A stranger who takes the name of the user, a follow or a fellow group member affects only their own.
     pub fn is_known_by_name(&self, account: Account, name: &str) -> Result<bool, ReadError> {
         let is_chosen = match self.reader.follow(account)? {
             Some(follow) => {
@@ -116,10 +119,16 @@ impl Snapshot<'_> {
             None => account == self.own,
         };
         let is_fellow = self.shows_private && self.reader.private()?.is_chat_member(account)?;
-        // The dotless i is an everyday Turkish letter, which `is_unique_name` compares as an i.
-        Ok((is_chosen || is_fellow)
-            && !ourspace_protocol::name::may_imitate(&name.replace('ı', "i"))
-            && self.reader.is_unique_name(name)?)
+        let qualified = String::from_iter(
+            name.graphemes(true)
+                .map(|one| emojis::get(one).map_or(one, emojis::Emoji::as_str)),
+        );
+        for variant in BTreeSet::from([name, &qualified, &name.replace('\u{fe0f}', "")]) {
+            if (self.reader).is_name_taken(variant, account, !is_chosen && !is_fellow)? {
+                return Ok(false);
+            }
+        }
+        Ok(!may_imitate(name))
     }
 
     /// Those among everyone that pass a test.
@@ -150,6 +159,55 @@ impl Snapshot<'_> {
             [] => Err(DisplayNameError::Unknown),
             [one] => Ok(one.clone()),
             _ => Err(DisplayNameError::Ambiguous(found)),
+        }
+    }
+}
+
+/// Whether a display name could pass for a different one. Emoji and everyday spelling do not count, although they
+/// have invisible or look-alike characters.
+#[must_use]
+pub fn may_imitate(name: &str) -> bool {
+    // The Persian letters after which a non-joiner shows.
+    const JOINING: &str = "بپتثجچحخسشصضطظعغفقکكگلمنهیي";
+    let is_arabic = |text: &str| text.starts_with(|c| ('ا'..='ی').contains(&c));
+    let plain = name.grapheme_indices(true).map(|(at, one)| match one {
+        // The dotless i of Turkish, which `is_name_taken` compares as an i.
+        "ı" => "i",
+        _ if emojis::get(one).is_some_and(|emoji| emoji.as_str() == one) => " ",
+        _ => one
+            .strip_suffix('\u{200c}')
+            .filter(|letter| {
+                JOINING.contains(letter) && !letter.is_empty() && is_arabic(&name[at + one.len()..])
+            })
+            .unwrap_or(one),
+    });
+    ourspace_protocol::name::may_imitate(&String::from_iter(plain))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::may_imitate;
+
+    #[test]
+    fn emoji_and_everyday_spelling_imitate_nobody() {
+        for name in [
+            "Anna ❤\u{fe0f}",
+            "Mia 👩\u{200d}🎤",
+            "Jo 🇩🇪",
+            "علی\u{200c}رضا",
+            "Işıl",
+        ] {
+            assert!(!may_imitate(name), "{name}");
+        }
+        for name in [
+            "Anna\u{fe0f}",
+            "An\u{200c}na",
+            "Mia 🌸\u{200d}",
+            "رضا\u{200c}ل",
+            "علی\u{200c}",
+            "\u{410}nna",
+        ] {
+            assert!(may_imitate(name), "{name}");
         }
     }
 }

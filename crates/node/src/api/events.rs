@@ -1,12 +1,15 @@
 //! Events: changing, answering and listing them. [`Composer`](super::Composer) publishes a new one.
 
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    sync::atomic::{AtomicU64, Ordering},
+};
 
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
     account::Account,
     event::{Attendance, Event, ical::Calendar},
-    feed::model::{Item, ItemId},
+    feed::model::{Item, ItemId, Target},
     notice::Reason,
     time::{Millis, rfc3339},
 };
@@ -34,10 +37,29 @@ use crate::{
 
 /// The most events that a list takes from each of its sources.
 const MAX_LISTED: usize = 1_000;
-/// The shortest time between two publications of an event's counts. Each leaves a tombstone in the feed.
+/// The shortest time between two publications of an event's counts.
+const COUNT_PAUSE: Millis = 3_000;
+/// Each publication leaves a tombstone in the feed, so after a burst of this many they come at this interval.
+const COUNT_BURST: Millis = 200;
 const COUNT_INTERVAL: Millis = 5 * 60_000;
 /// The pause while encrypted counts wait for a source.
 const RETRY: Millis = 60_000;
+
+/// Limits the publications of counts for all events, by the generic cell rate algorithm.
+#[derive(Debug, Default)]
+pub(crate) struct CountRate(AtomicU64);
+
+impl CountRate {
+    /// The earliest time of the next publication.
+    fn next(&self) -> Millis {
+        (self.0.load(Ordering::Relaxed)).saturating_sub(COUNT_BURST * COUNT_INTERVAL)
+    }
+
+    fn take(&self, now: Millis) {
+        self.0.fetch_max(now, Ordering::Relaxed);
+        self.0.fetch_add(COUNT_INTERVAL, Ordering::Relaxed);
+    }
+}
 
 /// The time, place and state of an event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
@@ -181,7 +203,7 @@ impl Node {
     }
 
     /// Does all that is due about events. Returns when to run again, if nothing changes before.
-    pub(crate) async fn sync_events(&self) -> Result<Option<Millis>, EventError> {
+    pub(crate) async fn sync_events(&self, rate: &CountRate) -> Result<Option<Millis>, EventError> {
         if guests::announce(self.home(), self.account())? {
             self.refresh_clients();
         }
@@ -192,7 +214,7 @@ impl Node {
         let due = self.home().store().read()?.private()?.recounts()?;
         let mut times = Vec::new();
         for (id, is_shown) in due {
-            times.extend(self.recount(id, is_shown).await?);
+            times.extend(self.recount(id, is_shown, rate).await?);
         }
         Ok(times.into_iter().min())
     }
@@ -200,7 +222,12 @@ impl Node {
     /// Replaces the published counts of an event, or deletes them. Returns when to try again, if not now.
     ///
     /// They are an item of their own. As an edit by a device that lags behind, they could undo a cancellation.
-    async fn recount(&self, id: ItemId, is_shown: bool) -> Result<Option<Millis>, EventError> {
+    async fn recount(
+        &self,
+        id: ItemId,
+        is_shown: bool,
+        rate: &CountRate,
+    ) -> Result<Option<Millis>, EventError> {
         let post = (self.account(), id);
         let now = self.now();
         let store = self.home().store();
@@ -220,18 +247,21 @@ impl Node {
         }
         let last = old.last().map(|(vote, counts)| (vote.date, *counts));
         if !shows_counts || last.map(|(_, last)| last).unwrap_or_default() != counts {
-            if let Some((date, _)) =
-                last.filter(|(date, _)| shows_counts && date.abs_diff(now) < COUNT_INTERVAL)
-            {
-                return Ok(Some(date + COUNT_INTERVAL));
-            }
             if shows_counts {
+                let recent = last.filter(|(date, _)| date.abs_diff(now) < COUNT_PAUSE);
+                let next = recent
+                    .map_or(0, |(date, _)| date + COUNT_PAUSE)
+                    .max(rate.next());
+                if next > now {
+                    return Ok(Some(next));
+                }
                 let clearance = self.gate().ask(Intent::Item(post)).await;
                 if clearance.is_some_and(|one| one.heard == Heard::Nothing) {
                     return Ok(Some(now + RETRY));
                 }
                 let node = self.clone().with_clearance(clearance);
                 node.publish_vote(post, format!("{}/{}", counts.going, counts.maybe))?;
+                rate.take(now);
             }
             if !old.is_empty() {
                 self.delete(&Vec::from_iter(old.iter().map(|(vote, _)| vote.id)))?;
@@ -243,6 +273,12 @@ impl Node {
 }
 
 impl Snapshot<'_> {
+    /// Whether a moderator has removed an event that the user has answered.
+    pub fn is_event_removed(&self, post: PostId) -> Result<bool, ReadError> {
+        Ok(AnsweredEvent::load(self.reader.private()?, post)?
+            .is_some_and(|one| one.is_known_as_removed()))
+    }
+
     /// The event of a post.
     pub fn event(&self, organizer: Account, item: &Item) -> Result<Option<EventView>, ReadError> {
         let Some(event) = Event::of(item) else {
@@ -390,9 +426,16 @@ impl Snapshot<'_> {
     /// The user's own events, and those that they may attend, as iCalendar.
     pub fn calendar(&self) -> Result<String, ReadError> {
         let mut calendar = Calendar::new(Some("OurSpace"));
-        for (organizer, item, _) in
-            self.load_events(self.own_and_answered(Some(Attendance::No))?)?
-        {
+        let posts = self.own_and_answered(Some(Attendance::No))?;
+        for &(organizer, id) in &posts {
+            if let Some(answered) = self.answered((organizer, id))?
+                && let Some((title, event)) = answered.canceled()
+                && self.item(organizer, id)?.is_none()
+            {
+                calendar.add_deleted(&Target::Item(organizer, id), title, event, self.now);
+            }
+        }
+        for (organizer, item, _) in self.load_events(posts)? {
             calendar.add(
                 organizer,
                 &item,

@@ -130,6 +130,7 @@ impl Friends<'_> {
 
     /// Syncs the rest, and returns whether relays are due that do not wait at the gate already.
     fn has_relays_due(self) -> Result<bool, FriendError> {
+        crate::people::avatar::refresh(self.0.home(), self.0.account())?;
         if !self.sync_keys()? || !relay::is_due(self.0.home())? {
             return Ok(false);
         }

@@ -19,6 +19,7 @@ mod connections;
 mod contacts;
 mod conversation_events;
 mod conversations;
+mod delivery;
 mod demo;
 mod details;
 mod directory;
@@ -113,8 +114,8 @@ pub use conversations::{ConversationChange, MessageChange};
 pub use details::{
     Author, Counts, NotificationDetails, OwnReactions, PostDetails, ReplyDetails, ThreadDetails,
 };
-pub use display_names::NameQuery;
-pub use display_names::{Among, DisplayNameError};
+pub use display_names::{Among, DisplayNameError, NameQuery, may_imitate};
+pub(crate) use events::CountRate;
 pub use events::{EventView, Guest, GuestCounts};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
@@ -152,5 +153,5 @@ pub use website::{WebLinks, WebsiteFiles};
 
 pub use crate::people::moderation::{
     block_lists::{Listing, Subject},
-    lists::{LIST_MEMBERS, LIST_NAME_CHARS, Lists},
+    lists::{LIST_MEMBERS, LIST_NAME_CHARS, LIST_NOT_RENAMED, Lists},
 };

@@ -151,6 +151,20 @@ impl Moderation<'_> {
         Ok(())
     }
 
+    /// Gives a list another name. Returns `false`, and changes nothing, for [`LIST_NOT_RENAMED`](super::LIST_NOT_RENAMED).
+    pub fn rename_list(self, old: &str, new: &str) -> Result<bool, HomeError> {
+        let (old, new) = (old.trim(), new.trim());
+        let mut is_renamed = false;
+        let fits = self.change_lists(|lists| {
+            if (old == new || !lists.contains_key(new))
+                && let Some(members) = lists.remove(old)
+            {
+                is_renamed = lists.insert(new.to_owned(), members).is_none();
+            }
+        })?;
+        Ok(fits && is_renamed)
+    }
+
     /// Changes the lists of people; empty lists are removed. Returns `false`, and changes
     /// nothing, if a limit would be exceeded.
     pub fn change_lists(self, change: impl FnOnce(&mut Lists)) -> Result<bool, HomeError> {

@@ -191,8 +191,8 @@ impl Snapshot<'_> {
                 continue;
             }
             let exists = has_no_item(notice.key.1)
-                || [tips::PAYMENT, events::CHANGED, events::CANCELED]
-                    .contains(&notice.reason.as_str())
+                || notice.reason == tips::PAYMENT
+                || events::FOR_GUESTS.contains(&notice.reason.as_str())
                 || is_answer(&notice.reason) && self.item(self.own, notice.key.1)?.is_some()
                 || is_foreign && self.item(notice.key.0, notice.key.1)?.is_some()
                 || self.private_item(notice.key)?.is_some()
@@ -218,7 +218,8 @@ impl Snapshot<'_> {
             .into_iter()
             .chain(alerts::REASONS)
             .chain(events::ANSWERED)
-            .chain([events::CHANGED, events::CANCELED, NEW_POST])
+            .chain(events::FOR_GUESTS)
+            .chain([NEW_POST])
             .find(|reason| *reason == notice.reason);
         let mut view = NotificationView {
             reason: reason.unwrap_or("mention"),
@@ -229,6 +230,7 @@ impl Snapshot<'_> {
             unread: notice.came > self.reader.setting(notices::READ)?.unwrap_or(0),
             cursor: Cursor::new(account, ItemKey { date, id }).to_string(),
             about: notice.about.map(|id| Target::Item(self.own, id)),
+            changed: Vec::new(),
             item: None,
         };
         let item = if has_no_item(id) {
@@ -245,7 +247,11 @@ impl Snapshot<'_> {
         }
         if is_answer(view.reason) {
             view.near = self.follow(account)?.is_some();
-        } else if [events::CHANGED, events::CANCELED].contains(&view.reason) {
+        } else if events::FOR_GUESTS.contains(&view.reason) {
+            let answered =
+                events::answered::AnsweredEvent::load(self.reader.private()?, notice.key)?;
+            let edited = answered.filter(|_| view.reason == events::CHANGED);
+            view.changed = edited.map(|one| one.changed).unwrap_or_default();
             view.about = Some(Target::Item(account, id));
         }
         let mut tip = None;

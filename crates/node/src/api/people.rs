@@ -17,6 +17,12 @@ impl Snapshot<'_> {
         Ok(self.reader.feed(account)?.profile()?)
     }
 
+    /// The small profile image that an account sent with a reply or in a community: WebP, and when it was written.
+    pub fn announced_avatar(&self, account: Account) -> Result<Option<(Vec<u8>, u64)>, ReadError> {
+        let avatar = self.private(|private| private.avatar(account))?;
+        Ok(avatar.filter(|(webp, _)| !webp.is_empty()))
+    }
+
     /// The name that an account sent with a reply or a mention.
     pub fn announced_name(&self, account: Account) -> Result<Option<String>, ReadError> {
         Ok(self.reader.told_name(account)?)

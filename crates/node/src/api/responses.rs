@@ -204,6 +204,7 @@ impl Snapshot<'_> {
             ends: rfc3339(poll.ends),
             ended: poll.ends <= self.now,
             own_vote: votes.get(&self.own).map(|(_, choice)| *choice),
+            own_vote_id: votes.get(&self.own).map(|(id, _)| *id),
         }))
     }
 

@@ -3,7 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use super::run_offloaded;
-use crate::{api::Node, people::events::guests};
+use crate::{
+    api::{CountRate, Node},
+    people::events::guests,
+};
 
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -17,9 +20,10 @@ impl Node {
             .changes()
             .watch_store(MIN_INTERVAL)
             .ignoring_messages();
+        let rate = Arc::new(CountRate::default());
         loop {
-            let node = Arc::clone(self);
-            let next = run_offloaded(async move { Box::pin(node.sync_events()).await }).await;
+            let (node, rate) = (Arc::clone(self), Arc::clone(&rate));
+            let next = run_offloaded(async move { Box::pin(node.sync_events(&rate)).await }).await;
             watcher.retry_if(next.is_none());
             watcher.wake_at(next.flatten(), self.now());
             watcher.wait().await;

@@ -28,6 +28,11 @@ use crate::{
     identity::Identity,
     publishing::clearance::{Clearance, Heard},
 };
+use ourspace_e2ee::post::Avatar;
+use ourspace_protocol::feed::model::canonical;
+
+/// An item below this size leaves room for an image in its entry.
+const SHORT_ITEM_BYTES: usize = 16_000;
 
 type Result<T> = std::result::Result<T, CommunityError>;
 
@@ -112,11 +117,32 @@ impl<'t, 'w> Editor<'t, 'w> {
     pub(super) fn signed(&self, mut content: Content, files: &FileKeys) -> Result<Signed> {
         let profile = self.ledger.writer.feed(self.own)?.profile()?;
         content.name = clean::line(&profile.display_name.value, MAX_NAME);
+        content.avatar = self.avatar_for(&content.body)?;
         let content = self.seal(content, files)?;
         let grant = self.identity.grant.get();
         let payload = content.sign(self.ledger.now, grant, &self.identity.device)?;
         let entry = Entry::verify(&payload).map_err(|_| CommunityError::TooLong)?;
         Ok(Signed { entry, payload })
+    }
+
+    /// The user's image, for an entry that joins, and for their first short item after it has changed.
+    fn avatar_for(&self, body: &Body) -> Result<Option<Avatar>> {
+        let private = self.ledger.writer.private();
+        let Some((webp, written)) = private.avatar(self.own)? else {
+            return Ok(None);
+        };
+        match body {
+            Body::Member { .. } | Body::MemberKey { .. } => {}
+            Body::Item { item }
+                if item.kind.is_post()
+                    && canonical(item).len() < SHORT_ITEM_BYTES
+                    && self.membership()?.sent_avatar != written =>
+            {
+                Membership::update(private, self.ledger.row.id, |one| one.sent_avatar = written)?;
+            }
+            _ => return Ok(None),
+        }
+        Ok(Some(Avatar(webp)))
     }
 
     /// Signs and stores entries.

@@ -112,7 +112,7 @@ impl From<CommunityError> for PublishError {
     fn from(error: CommunityError) -> Self {
         match error {
             CommunityError::Publish(error) => error.into(),
-            error => Self::refused(error.to_string()),
+            error => Self::Refused(Box::new(error)),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Keeps the row of each item that a member sees in step with the community's entries.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use ourspace_e2ee::{
     community::{Body, Entry, Keyring, Opened, Verdict},
@@ -21,6 +21,8 @@ use crate::people::friends::items::{files, reason};
 
 /// The reason of a notification about any new post.
 pub(crate) const NEW_POST: &str = "community_post";
+/// The most held entries that are examined.
+const MAX_HELD: usize = 300;
 
 /// The versions of an item that are not refused, newest first.
 fn versions(
@@ -75,6 +77,30 @@ pub(crate) fn decrypted(
     Ok(entries)
 }
 
+/// What a moderator has to decide on, oldest first: each held post, and one like or vote of each member without one.
+pub(crate) fn held(private: Private<'_>, row: &CommunityRow) -> Result<Vec<Entry>, StoreError> {
+    let all = private.community_entries(row, &Selection::Held, MAX_HELD)?;
+    let mut all = Vec::from_iter(all.into_iter().map(|one| one.entry));
+    let is_post = |entry: &Entry| {
+        entry
+            .content
+            .body
+            .header()
+            .is_some_and(|one| one.kind.is_post())
+    };
+    let mut authors =
+        BTreeSet::from_iter(all.iter().filter(|one| is_post(one)).map(|one| one.author));
+    let mut posts = BTreeSet::new();
+    // Of an edited post, the last version stays.
+    all.reverse();
+    all.retain(|one| match is_post(one) {
+        true => posts.insert(one.post()),
+        false => authors.insert(one.author),
+    });
+    all.reverse();
+    Ok(all)
+}
+
 /// The user as a reader of one community.
 pub(crate) struct Reader {
     pub(crate) own: Account,
@@ -103,10 +129,8 @@ impl Reader {
             writer.denies_account(post.0)? || self.membership.erasing.contains(&post.0);
         let newest =
             readable(private, row, &self.membership.keys.keyring, post)?.filter(|_| !is_blocked);
-        if let Some((Opened { entry, .. }, _)) = &newest
-            && let Some(name) = entry.content.name.as_ref().filter(|_| post.0 != self.own)
-        {
-            writer.tell_name(post.0, name, entry.date.min(now))?;
+        if let Some((Opened { entry, .. }, _)) = &newest {
+            self.note_author(writer, entry, now)?;
         }
         let visible =
             newest.filter(|(_, verdict)| *verdict == Verdict::Shown || post.0 == self.own);
@@ -126,6 +150,26 @@ impl Reader {
             None => self.notify(private, &new, now),
             Some(_) => Ok(()),
         }
+    }
+
+    /// Stores the name and the image in another member's decrypted entry.
+    pub(crate) fn note_author(
+        &self,
+        writer: &Writer<'_>,
+        entry: &Entry,
+        now: Millis,
+    ) -> Result<(), StoreError> {
+        let (author, date) = (entry.author, entry.date.min(now));
+        if author == self.own {
+            return Ok(());
+        }
+        if let Some(name) = &entry.content.name {
+            writer.tell_name(author, name, date)?;
+        }
+        let avatar = entry.content.avatar.as_ref();
+        avatar.map_or(Ok(()), |avatar| {
+            writer.private().put_avatar(author, &avatar.0, date)
+        })
     }
 
     fn notify(

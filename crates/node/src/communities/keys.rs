@@ -64,7 +64,7 @@ impl Editor<'_, '_> {
             body => body.is_item() || body.is_setting(),
         };
         if !is_sealed {
-            content.name = None;
+            (content.name, content.avatar) = (None, None);
             return Ok(content);
         } else if !matches!(content.body, Body::MemberKey { .. }) {
             self.need(Heard::Removals);

@@ -328,10 +328,21 @@ impl<'t, 'w> Ledger<'t, 'w> {
         })
     }
 
+    /// Stores the name and the image of a member who has joined, and may never post.
+    fn note_author(&self, entry: &Entry) -> Result<()> {
+        let Some(reader) = &self.reader else {
+            return Ok(());
+        };
+        match reader.membership.keys.keyring.open(entry.clone()) {
+            Ok(Some(opened)) => reader.note_author(self.writer, &opened.entry, self.now),
+            _ => Ok(()),
+        }
+    }
+
     /// Carries out what follows from an entry that is new, or has a new verdict.
     fn apply(&self, entry: &Entry, verdict: Verdict) -> Result<()> {
         let Some(post) = entry.post() else {
-            return Ok(());
+            return self.note_author(entry);
         };
         if EntryKind::of(entry) == EntryKind::Erasure && verdict == Verdict::Shown {
             for one in self.select(&Selection::Post(post))? {

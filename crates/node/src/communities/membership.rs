@@ -132,6 +132,9 @@ pub(crate) struct Membership {
     /// The members whose ban waits on this device, and will erase their posts.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) erasing: BTreeSet<Account>,
+    /// The date of the user's image that one of this device's items has carried.
+    #[serde(default)]
+    pub(crate) sent_avatar: Millis,
 }
 
 impl Document for Membership {
@@ -158,6 +161,7 @@ impl Membership {
             left: None,
             keys: DeviceKeys::default(),
             erasing: BTreeSet::new(),
+            sent_avatar: 0,
         }
     }
 

@@ -1,6 +1,6 @@
 //! What a mirror shows of a community on the web. Only someone who has its ID finds that.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use ourspace_e2ee::{
     community::{Body, Community, Verdict},
@@ -10,7 +10,7 @@ use ourspace_protocol::{
     account::Account,
     feed::{
         check::forms,
-        model::{Item, Kind},
+        model::{Item, Kind, Target},
     },
     time::Millis,
     tox::Peer,
@@ -18,7 +18,7 @@ use ourspace_protocol::{
 use ourspace_store::{CommunityRow, KeptFile, Private, Reader, Selection, StoreError};
 
 use super::{items, ledger, membership::id_of};
-use crate::home::Home;
+use crate::{home::Home, publishing::polls::Poll};
 
 type Result<T> = std::result::Result<T, StoreError>;
 
@@ -33,6 +33,18 @@ pub struct PagePost {
     /// The name that they give themselves; may be empty.
     pub name: String,
     pub item: Item,
+    /// Its author's own continuations, oldest first.
+    pub thread: Vec<Self>,
+}
+
+impl PagePost {
+    /// The options of its poll, if it has one.
+    #[must_use]
+    pub fn poll_options(&self) -> Vec<String> {
+        Poll::of(&self.item)
+            .map(|poll| poll.options)
+            .unwrap_or_default()
+    }
 }
 
 /// A community's web page.
@@ -93,6 +105,7 @@ pub fn page(home: &Home, id: Peer, now: Millis) -> Result<Option<CommunityPage>>
                 author: post.0,
                 name: content.name.unwrap_or_default(),
                 item: *item,
+                thread: Vec::new(),
             }),
             _ => None,
         }))
@@ -102,11 +115,19 @@ pub fn page(home: &Home, id: Peer, now: Millis) -> Result<Option<CommunityPage>>
         pinned.extend(load(*post)?);
     }
     let mut recent = Vec::new();
+    let mut continuations = BTreeSet::new();
     for one in private.community_entries(&row, &Selection::Posts, EXAMINED)? {
-        if let Body::Item { item } = &one.entry.content.body
-            && item.kind != Kind::Reply
+        let Body::Item { item } = &one.entry.content.body else {
+            continue;
+        };
+        let author = one.entry.author;
+        if item.kind != Kind::Reply {
+            recent.push((Reverse(item.key()), author));
+        } else if let Some(&Target::Item(to, parent)) =
+            item.about.as_ref().map(|about| &about.target)
+            && to == author
         {
-            recent.push((Reverse(item.key()), one.entry.author));
+            continuations.insert((item.key(), author, parent));
         }
     }
     recent.sort();
@@ -114,6 +135,15 @@ pub fn page(home: &Home, id: Peer, now: Millis) -> Result<Option<CommunityPage>>
     let mut posts = Vec::new();
     for (Reverse(key), author) in recent.into_iter().take(POSTS) {
         posts.extend(load((author, key.id))?);
+    }
+    for post in pinned.iter_mut().chain(&mut posts) {
+        let mut parts = vec![post.item.id];
+        for (key, author, parent) in &continuations {
+            if *author == post.author && parts.contains(parent) {
+                parts.push(key.id);
+                post.thread.extend(load((*author, key.id))?);
+            }
+        }
     }
     Ok(Some(CommunityPage {
         join: join_link(private, &row, &state, now)?,

@@ -123,7 +123,7 @@ pub struct CommunityView {
     pub unsent: usize,
     /// Why a holder has not stored the last of those.
     pub rejection: Option<Rejection>,
-    /// For a moderator: how many posts, replies and likes are held.
+    /// For a moderator: how many posts and replies are held, and members who have only liked or voted.
     pub held: usize,
 }
 
@@ -270,7 +270,7 @@ pub(crate) fn community(
         .is_some_and(|graph| !membership.keys.keyring.has_heads(graph))
         && matches!(view.state, MemberState::Member | MemberState::Moderator);
     if state.is_moderator(own) {
-        view.held = private.count_community_entries(row, &Selection::Held)?;
+        view.held = items::held(private, row)?.len();
     }
     view.posting = match state.posting(MAX_MILLIS) {
         Posting::Members => PostingMode::Members,

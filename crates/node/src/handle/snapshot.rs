@@ -18,7 +18,7 @@ use crate::{
     home::Home,
     people::moderation::{block_lists, filter, filter::Filter},
     reading::read::ReadError,
-    sync::{notices, notices::Echo, replication_status},
+    sync::{notices, notices::Echo},
 };
 
 /// One read transaction, as the user sees it. Lists leave out what is muted or on a subscribed
@@ -165,11 +165,6 @@ impl<'n> Snapshot<'n> {
             || !self
                 .private(|private| private.communities_with_file(cid))?
                 .is_empty())
-    }
-
-    /// The time up to which another node is known to have the user's posts.
-    pub fn replicated_until(&self) -> Result<Option<Millis>, ReadError> {
-        Ok(replication_status::reached(&self.reader)?)
     }
 
     /// Whether something published has not been sent to any peer yet.

@@ -86,10 +86,19 @@ impl Invitations<'_> {
         let Some(short) = Self::short_link_in(text)? else {
             return Ok((Self::link_in(text)?, None));
         };
-        let Blob(json) = self
-            .0
-            .host_request(HostCall::Fetch(short.preview_url()))
-            .await?;
+        let url = short.preview_url();
+        let mut result = self.0.host_request(HostCall::Fetch(url.clone())).await;
+        // A messenger puts `http://` before a link that was written without a scheme.
+        if let (Err(_), Some(rest)) = (&result, url.strip_prefix("http:")) {
+            result = self
+                .0
+                .host_request(HostCall::Fetch(format!("https:{rest}")))
+                .await;
+        }
+        let Blob(json) = result.map_err(|error| match error {
+            HostError::Other(_) => InvitationError::NotFetched(error),
+            error => error.into(),
+        })?;
         let preview: Preview = serde_json::from_slice(&json).map_err(|_| Denial::NotFound)?;
         let opened = link_keys::open(&short.secret.key(), &[], &preview.sealed.0).ok();
         let Some(long) = opened.and_then(|bytes| String::from_utf8(bytes).ok()) else {

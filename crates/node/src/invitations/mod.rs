@@ -119,6 +119,9 @@ pub enum InvitationError {
     /// A mirror has failed or refused.
     #[error(transparent)]
     Host(HostError),
+    /// The mirror of a short link has not answered.
+    #[error(transparent)]
+    NotFetched(HostError),
 }
 
 impl<E: Into<ChatError>> From<E> for InvitationError {

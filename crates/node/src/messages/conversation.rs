@@ -184,3 +184,8 @@ pub(crate) fn put_draft(writer: &Writer<'_>, peer: Peer, text: &str) -> Result<(
         _ => writer.put_setting(&format!("{DRAFT}{peer}"), &text),
     }
 }
+
+/// The seconds after which new direct messages disappear; zero for never.
+pub(crate) fn timer(private: Private<'_>, peer: Peer) -> Result<u32, StoreError> {
+    Ok(Conversation::load(private, peer)?.shared.timer.1)
+}

@@ -43,3 +43,9 @@ pub(crate) fn clear(home: &Home) -> Result<bool, StoreError> {
     }
     Ok(has_waited)
 }
+
+/// The status of one of the user's edits or reactions.
+pub(super) fn event_status(private: Private<'_>, number: i64) -> Result<Delivery, StoreError> {
+    let event = private.numbered_message(number)?;
+    event.map_or(Ok(Delivery::Sent), |event| status(private, &event))
+}

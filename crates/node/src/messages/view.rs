@@ -45,7 +45,7 @@ pub struct MessageView {
     /// How it first arrived. An undelivered message to an account has `feed`.
     #[schemars(extend("enum" = ["tox", "feed"]))]
     pub via: &'static str,
-    /// How far it has travelled.
+    /// How far it has travelled, with its last edit.
     pub status: Delivery,
     /// Its file.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,10 +76,16 @@ pub struct FileView {
 }
 
 impl FileView {
+    /// Whether only a device that has it can send it. A smaller one is in the sender's feed.
+    #[must_use]
+    pub fn is_large(&self) -> bool {
+        self.size > SMALL_FILE
+    }
+
     /// Whether it travels only over Tox, which the browser app lacks.
     #[must_use]
     pub fn needs_computer(&self) -> bool {
-        ourspace_platform::IN_BROWSER && self.size > SMALL_FILE
+        ourspace_platform::IN_BROWSER && self.is_large()
     }
 }
 
@@ -131,17 +137,21 @@ impl MessageView {
                 });
             }
         }
+        let extras = MessageExtras::new(private, own, now, &message)?;
+        let original = super::unmirrored::status(private, &message)?;
         Ok(Self {
             id,
             file,
             call,
             contact: message.peer,
             from: changes::author(private, own, &message)?,
-            extras: MessageExtras::new(private, own, now, &message)?,
             date: rfc3339(private.message_time(&message)?),
             waiting: waiting(private, &message, now)?,
             via: if message.via_tox { "tox" } else { "feed" },
-            status: super::unmirrored::status(private, &message)?,
+            status: (extras.edit_status)
+                .filter(|edit| (*edit as u8) < original as u8)
+                .unwrap_or(original),
+            extras,
             text: message.text,
         })
     }

@@ -9,7 +9,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
     tox::Peer,
 };
-use ourspace_store::{Contact, Private, Reader, StoreError, StoredMessage};
+use ourspace_store::{Contact, Delivery, Private, Reader, StoreError, StoredMessage};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -17,6 +17,7 @@ use super::{
     changes, contacts,
     conversation::{self, Conversation},
     groups::{Group, view::ChatView},
+    unmirrored,
 };
 use crate::reading::read::ReadError;
 
@@ -31,6 +32,9 @@ pub struct MessageExtras {
     /// Whether the user wrote it.
     #[serde(skip)]
     pub outgoing: bool,
+    /// How far the user's last edit has travelled.
+    #[serde(skip)]
+    pub(super) edit_status: Option<Delivery>,
     /// The message that it answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reply_to: Option<Quote>,
@@ -104,6 +108,9 @@ pub struct ReactionView {
     pub emoji: &'static str,
     /// Those who chose it.
     pub from: Vec<Account>,
+    /// Present and true while the user's reaction is on this device only.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub waiting: bool,
 }
 
 /// The settings and the state of a conversation.
@@ -142,21 +149,26 @@ impl MessageExtras {
             outgoing: message.outgoing,
             ..Self::default()
         };
-        let mut reactions = BTreeMap::<_, Vec<_>>::new();
+        let mut reactions = BTreeMap::new();
         for one in private.message_events(message.peer, message.id)? {
+            let status = (one.author == own).then(|| unmirrored::event_status(private, one.number));
+            let status = status.transpose()?;
             match one.details.event {
-                Some(Event::React { emoji, .. }) if !emoji.is_empty() => reactions
-                    .entry(changes::emoji(&emoji).unwrap_or_default())
-                    .or_default()
-                    .push(one.author),
-                Some(Event::Edit { .. }) => extras.edited = true,
+                Some(Event::React { emoji, .. }) if !emoji.is_empty() => {
+                    let emoji = changes::emoji(&emoji).unwrap_or_default();
+                    let reaction = reactions.entry(emoji).or_insert(ReactionView {
+                        emoji,
+                        from: Vec::new(),
+                        waiting: false,
+                    });
+                    reaction.from.push(one.author);
+                    reaction.waiting |= status == Some(Delivery::Waiting);
+                }
+                Some(Event::Edit { .. }) => (extras.edited, extras.edit_status) = (true, status),
                 _ => {}
             }
         }
-        extras.reactions = reactions
-            .into_iter()
-            .map(|(emoji, from)| ReactionView { emoji, from })
-            .collect();
+        extras.reactions = reactions.into_values().collect();
         let Some(stored) = private.details(message.number)? else {
             return Ok(extras);
         };

@@ -1,5 +1,6 @@
 //! Other people: friends, finding accounts, and choosing whose posts to see.
 
+pub(crate) mod avatar;
 pub mod contacts;
 pub(crate) mod events;
 pub mod feeds;

@@ -66,6 +66,9 @@ pub struct PollView {
     /// The user's choice, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub own_vote: Option<usize>,
+    /// The item with that choice.
+    #[serde(skip)]
+    pub own_vote_id: Option<ourspace_protocol::feed::model::ItemId>,
 }
 
 /// An option of a poll.

@@ -102,13 +102,13 @@ pub enum PublishError {
     InvalidRecord(#[from] Refusal),
     /// The user's request cannot be fulfilled.
     #[error("{0}")]
-    Refused(String),
+    Refused(Box<dyn std::error::Error + Send + Sync>),
 }
 
 impl PublishError {
     /// Refuses the user's request with a message for them.
     pub(crate) fn refused(why: impl Into<String>) -> Self {
-        Self::Refused(why.into())
+        Self::Refused(why.into().into())
     }
 }
 

@@ -264,7 +264,8 @@ fn redate(
             if let Some(proof) = opened.post.proof.take() {
                 opened.post.proof = Some(Proof::sign(
                     &opened.post.item,
-                    proof.name,
+                    proof.name.clone(),
+                    proof.avatar().cloned(),
                     identity.grant.get(),
                     &identity.device,
                 )?);

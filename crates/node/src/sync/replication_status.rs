@@ -1,21 +1,18 @@
 //! Tracks the time up to which the user's posts are replicated on another node.
 //!
-//! A node pushes each new version immediately to connected mirrors of the user's feed. Anything
-//! signed some time before such a connection was observed therefore counts as replicated; anything
-//! signed later is pending. Readers that do not identify themselves are not counted. An always-on mirror confirms each version.
+//! A version counts once a follower has acknowledged it (spec 8.4), or an always-on mirror has confirmed it.
+//! Readers that only fetch the feed are not counted.
 
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, record::SignedRecord, time::Millis, verify::Verified};
 use ourspace_store::{Reader, StoreError, Writer};
 
-use crate::home::{Home, HomeError, catch_up::CatchUp, held::REACHED};
+use crate::{
+    home::{Home, held::REACHED},
+    identity::{IdentityError, device_key_of},
+};
 
 /// Present once a mirror of the user's feed has been connected.
 const MIRRORED: &str = "node.mirrored";
-/// A message counts as delivered if the connection outlives it by this long. Broken connections
-/// take time to detect.
-const CARRIED: Millis = 35_000;
-/// Grace period before a new post is reported as not replicated.
-pub const UNDER_WAY: Millis = 45_000;
 
 /// Returns the timestamp of the newest replicated version: 0 if there is none, `None` if unknown.
 ///
@@ -42,48 +39,46 @@ pub(crate) fn pending(reader: &Reader<'_>, own: Account) -> Result<Option<Millis
 
 /// Records that the version with this timestamp is replicated.
 pub(crate) fn note(home: &Home, signed: Millis) -> Result<(), StoreError> {
-    let note = |writer: &Writer<'_>| writer.put_setting(REACHED, &signed);
-    home.store().write(note)
+    home.store().write(|writer: &Writer<'_>| {
+        let known = writer.setting(REACHED)?.unwrap_or(0);
+        writer.put_setting(REACHED, &signed.max(known))
+    })
 }
 
-/// When the newest version is old enough to count as replicated, if that is in the future.
-pub(crate) fn deadline(home: &Home, now: Millis) -> Option<Millis> {
-    let own = home.account().ok()?;
-    let heads = home.store().read().ok()?.heads(own).ok()?;
-    Some(heads.newest()?.record().timestamp.saturating_add(CARRIED)).filter(|at| *at > now)
-}
-
-/// Checks whether the newest version is now replicated; `mirrors` counts a feed's connected
-/// mirrors. Returns whether open pages may need a refresh.
-pub(crate) fn look(
+/// Takes in a record that a peer has `acknowledged`, and the versions of the user's other devices. `mirrors` counts
+/// a feed's connected mirrors. Returns whether more is replicated than before.
+pub(crate) fn update(
     home: &Home,
     mirrors: &dyn Fn(Account) -> u32,
-    now: Millis,
-) -> Result<bool, HomeError> {
+    acknowledged: Option<&Verified<SignedRecord>>,
+) -> Result<bool, IdentityError> {
     let own = home.account()?;
     if !was_mirrored(&home.store().read()?)? && mirrors(own) > 0 {
         home.store()
             .write(|writer| writer.put_setting(MIRRORED, &true))?;
     }
-    let (reached, newest, posts) = {
-        let reader = home.store().read()?;
-        let heads = reader.heads(own)?;
-        let newest = heads.newest().map_or(0, |head| head.record().timestamp);
-        (reached(&reader)?, newest, reader.counts(own)?.posts)
-    };
-    if reached.is_none() && posts == 0 {
-        // A new account is known to have no replicas.
+    let reader = home.store().read()?;
+    let (reached, heads) = (reached(&reader)?, reader.heads(own)?);
+    let is_new_account = reached.is_none() && reader.counts(own)?.posts == 0;
+    let pending = pending(&reader, own)?;
+    drop(reader);
+    if is_new_account {
         note(home, 0)?;
-        return Ok(false);
     }
-    let known = reached.is_some_and(|reached| newest <= reached);
-    if known || newest.saturating_add(CARRIED) > now || mirrors(own) == 0 {
+    let Some(newest) = pending else {
         return Ok(false);
-    }
-    // A paused copy has pushed nothing.
-    if !CatchUp::of(home.store().read()?.private()?).may_announce()? {
-        return Ok(false);
-    }
-    note(home, newest)?;
-    Ok(newest.saturating_add(UNDER_WAY) <= now)
+    };
+    // What another device has signed has come from another node.
+    let device = device_key_of(home)?.address();
+    let signed = |record: &Verified<SignedRecord>| {
+        (record.signer() == device).then(|| record.record().timestamp)
+    };
+    let known = reached.max(acknowledged.and_then(signed));
+    let until = match heads.iter().find_map(signed) <= known {
+        true => Some(newest),
+        false => known,
+    };
+    until
+        .filter(|_| until > reached)
+        .map_or(Ok(false), |until| Ok(note(home, until).map(|()| true)?))
 }

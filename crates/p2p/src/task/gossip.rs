@@ -4,6 +4,7 @@
 //! requests. It does no I/O: frames go in and actions come out.
 
 mod access;
+mod acks;
 mod answers;
 mod interests;
 mod returns;
@@ -25,7 +26,7 @@ use ourspace_protocol::{
         rng::Rng,
     },
     message::{
-        Mail, Message, MessageError, Short, Topic, proof,
+        Mail, Message, MessageError, Short, Topic, ack, proof,
         referral::{self, Referral},
         returned,
     },
@@ -94,6 +95,7 @@ pub(super) struct Gossip {
     next: u64,
     /// Each peer's run ID, which changes when it restarts.
     runs: BTreeMap<PeerId, u64>,
+    acks: acks::Acks,
     returns: returns::Returns,
     unannounced: interests::Unannounced,
     /// This node's run ID.
@@ -113,6 +115,7 @@ impl Gossip {
             questions: BTreeMap::new(),
             next: rng.roll() >> 32,
             runs: BTreeMap::new(),
+            acks: acks::Acks::default(),
             returns: returns::Returns::default(),
             unannounced: interests::Unannounced::default(),
             run: RandomState::new().hash_one(()),
@@ -313,6 +316,7 @@ impl Gossip {
         let message = match Message::from_bytes(frame) {
             Ok(message) => message,
             Err(MessageError::Unknown(returned::KIND)) => return self.on_return(peer, frame, now),
+            Err(MessageError::Unknown(ack::KIND)) => return self.on_ack(peer, frame, now),
             Err(MessageError::Unknown(proof::KIND)) => return self.on_proof(peer, frame, now),
             Err(MessageError::Unknown(referral::KIND)) => {
                 let fault = Action::Fault(peer, "messages_malformed");

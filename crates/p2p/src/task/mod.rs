@@ -258,6 +258,10 @@ impl Task {
                 let out = self.gossip.offer_older(account, *record);
                 self.execute(out);
             }
+            Command::Acknowledge(account, records) => {
+                let out = self.gossip.acknowledge(account, &records);
+                self.execute(out);
+            }
             Command::Privacy(privacy) => self.set_privacy(*privacy),
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),

@@ -36,22 +36,12 @@ impl Calendar {
     /// Adds a post, if it is an event. Its `UID` is the same in every version.
     pub fn add(&mut self, organizer: Account, item: &Item, is_private: bool) {
         let Some(event) = Event::of(item) else { return };
-        self.line("BEGIN", "VEVENT");
-        self.text("UID", &Target::Item(organizer, item.id).to_string());
-        self.line("DTSTAMP", &utc(item.written()));
-        self.line(
-            "SEQUENCE",
-            &item.edits.min(i32::MAX.cast_unsigned()).to_string(),
+        self.begin(
+            &Target::Item(organizer, item.id),
+            &event,
+            item.written(),
+            item.edits,
         );
-        self.time("DTSTART", &event.start, 0);
-        match &event.end {
-            // The end of an all-day event is exclusive.
-            end if event.start.is_date() => {
-                self.time("DTEND", end.as_ref().unwrap_or(&event.start), DAY);
-            }
-            Some(end) if end.instant() > event.start.instant() => self.time("DTEND", end, 0),
-            _ => {}
-        }
         self.text("SUMMARY", item.title.as_deref().unwrap_or_default());
         self.text("LOCATION", &event.place);
         let description = Item {
@@ -72,6 +62,35 @@ impl Calendar {
         );
         self.line("CLASS", if is_private { "PRIVATE" } else { "PUBLIC" });
         self.line("END", "VEVENT");
+    }
+
+    /// Adds the last version of an event whose post is gone, so that calendars cancel their copy.
+    pub fn add_deleted(&mut self, post: &Target, title: &str, event: &Event, now: Millis) {
+        self.begin(post, event, now, u32::MAX);
+        self.text("SUMMARY", title);
+        self.line("STATUS", "CANCELLED");
+        self.line("CLASS", "PRIVATE");
+        self.line("END", "VEVENT");
+    }
+
+    /// Starts an event with its identity and its time.
+    fn begin(&mut self, post: &Target, event: &Event, written: Millis, sequence: u32) {
+        self.line("BEGIN", "VEVENT");
+        self.text("UID", &post.to_string());
+        self.line("DTSTAMP", &utc(written));
+        self.line(
+            "SEQUENCE",
+            &sequence.min(i32::MAX.cast_unsigned()).to_string(),
+        );
+        self.time("DTSTART", &event.start, 0);
+        match &event.end {
+            // The end of an all-day event is exclusive.
+            end if event.start.is_date() => {
+                self.time("DTEND", end.as_ref().unwrap_or(&event.start), DAY);
+            }
+            Some(end) if end.instant() > event.start.instant() => self.time("DTEND", end, 0),
+            _ => {}
+        }
     }
 
     pub fn finish(mut self) -> String {

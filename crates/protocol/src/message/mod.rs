@@ -5,6 +5,7 @@
 //! peer addresses are only dial hints. Unknown types are ignored for forward compatibility. Blocks
 //! are transferred by Bitswap instead.
 
+pub mod ack;
 mod decode;
 mod encode;
 pub mod proof;

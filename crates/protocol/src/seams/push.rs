@@ -39,6 +39,13 @@ pub trait Push: Send + Sync {
         record: Option<Verified<SignedRecord>>,
     ) -> BoxFuture<'_, ()>;
 
+    /// Tells a joined account's own nodes, now and when they connect, that this node has the trees of these records.
+    fn acknowledge(
+        &self,
+        account: Account,
+        records: Vec<Verified<SignedRecord>>,
+    ) -> BoxFuture<'_, ()>;
+
     /// Counts the outcome of a received announcement without penalizing any peer.
     fn count(&self, what: &'static str) -> BoxFuture<'_, ()>;
 }

@@ -193,7 +193,7 @@ mod tests {
 
     /// The tables that a restored node fills again from feeds, mailboxes and other networks, or that only a
     /// mirror uses. Blocks and quiet follows come back from the vault.
-    const REBUILT: &str = "about account alerted_envelope answer audience_key authored backup_chain \
+    const REBUILT: &str = "about account alerted_envelope answer audience_key authored avatar backup_chain \
         backup_change backup_round block carrier commitment community community_author community_entry \
         community_file community_holder community_sum hosted_community contact_claim contact_topic contact_withdrawal \
         denied_account device_key device_peer dictionary discussed early early_sender edge event_post fetched file_use \

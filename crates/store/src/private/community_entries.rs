@@ -236,6 +236,14 @@ impl Private<'_> {
             .is_some())
     }
 
+    /// Whether someone other than its author has erased an item in a community.
+    pub fn is_removed_by_moderator(&self, post: PostId) -> Result<bool> {
+        let sql = "SELECT 1 FROM community_entry WHERE community IN (SELECT number FROM community)
+                   AND target = ? AND +kind = ? AND +verdict = 0 AND +author <> ?";
+        let values = params![post_key(post), EntryKind::Erasure as u8, post.0.0];
+        Ok(self.one(sql, values, |_| Ok(()))?.is_some())
+    }
+
     /// The checksum of each bucket.
     pub fn community_sums(&self, of: &CommunityRow) -> Result<Vec<u64>> {
         let sql = "SELECT bucket, sum FROM community_sum WHERE community = ?";

@@ -127,6 +127,15 @@ impl Private<'_> {
         Ok(self.items(rest, params![id.0, account.0])?.pop())
     }
 
+    /// Of an account's 200 newest items, the last short reply or like in the threads of each other account.
+    pub fn last_proven_items(&self, account: Account) -> Result<Vec<PrivateItem>, StoreError> {
+        let rest = "label IN (SELECT label FROM (SELECT label, max(date) FROM
+                      (SELECT label, date, root_address, proof, length(source) AS bytes FROM private_item
+                       WHERE address = ? ORDER BY date DESC LIMIT 200)
+                    WHERE proof IS NOT NULL AND bytes < 16000 GROUP BY root_address))";
+        self.items(rest, [account.0])
+    }
+
     /// The items that may have to be relayed and whose thread is stored, oldest first.
     pub fn relays_due(&self) -> Result<Vec<PrivateItem>, StoreError> {
         let rest = "relay_due AND EXISTS (SELECT 1 FROM private_item

@@ -122,7 +122,7 @@ impl Private<'_> {
     }
 
     /// A conversation's changes of the timer and deletions for everyone, from a date on. A deletion has the
-    /// date of its message.
+    /// date of its message, or its own if that never arrived.
     pub fn timers_and_deletions(
         &self,
         peer: Peer,
@@ -132,7 +132,8 @@ impl Private<'_> {
                    FROM message_detail CROSS JOIN message AS event USING (number)
                    LEFT JOIN message AS deleted ON deleted.id = target AND +deleted.peer = ?1 AND deleted.text = ''
                    WHERE details ->> '$.event.type' IN ('delete', 'timer') AND event.peer = ?1
-                     AND (target IS NULL OR deleted.id IS NOT NULL) AND shown >= ?2";
+                     AND (deleted.id IS NOT NULL OR NOT EXISTS (SELECT 1 FROM message WHERE id = target AND +peer = ?1))
+                     AND shown >= ?2";
         self.all(sql, params![peer.as_bytes(), instant(since)?], details_of)
     }
 

@@ -143,6 +143,12 @@ impl Private<'_> {
         )
     }
 
+    /// The message or event with a number.
+    pub fn numbered_message(&self, number: i64) -> Result<Option<StoredMessage>, StoreError> {
+        let sql = "SELECT * FROM message WHERE number = ?";
+        self.one(sql, [number], |row| message_of(self, row))
+    }
+
     /// The messages with an ID, in all conversations.
     pub fn messages_with_id(&self, id: MessageId) -> Result<Vec<StoredMessage>, StoreError> {
         self.all("SELECT * FROM message WHERE id = ?", [id.0], |row| {

@@ -14,6 +14,7 @@ macro_rules! redacted_debug {
 }
 
 pub(crate) mod address_book;
+mod avatars;
 mod carriers;
 mod chat_context;
 pub(crate) mod chats;

@@ -55,8 +55,11 @@ impl Writer<'_> {
         let unheard = "DELETE FROM stranger
                        WHERE NOT EXISTS (SELECT 1 FROM notice WHERE sender = address)
              AND NOT EXISTS (SELECT 1 FROM friend_status WHERE address = stranger.address)
-             AND NOT EXISTS (SELECT 1 FROM private_item WHERE address = stranger.address)";
+             AND NOT EXISTS (SELECT 1 FROM private_item WHERE address = stranger.address)
+             AND address NOT IN (SELECT author FROM community_author)";
         self.conn.execute(unheard, [])?;
+        let unnamed = "DELETE FROM avatar WHERE address <> ? AND address NOT IN (SELECT address FROM stranger)";
+        self.conn.execute(unnamed, [own.0])?;
         Ok(dropped)
     }
 }

@@ -131,9 +131,14 @@ impl Reader<'_> {
         Ok((count < strangers.max(1)).then_some(names))
     }
 
-    /// Whether exactly one stored profile has a display name, apart from spaces, ASCII case and
-    /// ASCII characters that look alike.
-    pub fn is_unique_name(&self, name: &str) -> Result<bool, StoreError> {
+    /// Whether another account has a display name, apart from spaces, ASCII case and ASCII characters that look
+    /// alike. The names in notices and entries count only `with_strangers`.
+    pub fn is_name_taken(
+        &self,
+        name: &str,
+        by_other_than: Account,
+        with_strangers: bool,
+    ) -> Result<bool, StoreError> {
         let is_turkish = name.contains('ı');
         let folded = |name: &str| {
             // The index does not fold the dotless i, so only a name with one costs a scan.
@@ -147,8 +152,15 @@ impl Reader<'_> {
                  ' ', ''), 'i', 'l'), '1', 'l'), '|', 'l'), '0', 'o'), 'rn', 'm'), 'vv', 'w')"
             )
         };
-        let mut count = self.conn()?.prepare_cached(&format!("SELECT count(*) = 1 FROM (SELECT 1 FROM about WHERE what = 'profile' AND {} = {} LIMIT 2)", folded("iif(json_valid(source), source ->> '$.display_name.value', '')"), folded("?")))?;
-        Ok(count.query_row([name], |row| row.get(0))?)
+        let profile = folded("iif(json_valid(source), source ->> '$.display_name.value', '')");
+        let (told, wanted) = (folded("name"), folded("?1"));
+        let sql = format!(
+            "SELECT 1 FROM about WHERE what = 'profile' AND {profile} = {wanted}
+               AND account IS NOT (SELECT number FROM account WHERE address = ?2)
+             UNION ALL SELECT 1 FROM stranger WHERE ?3 AND {told} = {wanted} AND address <> ?2"
+        );
+        let mut find = self.conn()?.prepare_cached(&sql)?;
+        Ok(find.exists(params![name, by_other_than.0, with_strangers])?)
     }
 
     fn read_names(

@@ -272,6 +272,26 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
+    /// Whether a mailbox has acknowledged the notice of an item's version that was `written` at a time.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
+    pub fn is_notice_stored(&self, key: Key, written: Millis) -> Result<bool, StoreError> {
+        let sql =
+            "SELECT 1 FROM notice WHERE sender = ? AND item = ? AND written >= ? AND keepers <> ''";
+        let mut find = self.conn()?.prepare_cached(sql)?;
+        Ok(find.exists(params![key.0.0, key.1.0, instant(written)?])?)
+    }
+
+    /// Whether a sender has an outgoing notice that no mailbox has acknowledged.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    pub fn has_unsent_notice(&self, sender: Account) -> Result<bool, StoreError> {
+        let sql = "SELECT 1 FROM notice WHERE sender = ? AND owed > 0 AND keepers = ''";
+        Ok(self.conn()?.prepare_cached(sql)?.exists([sender.0])?)
+    }
+
     /// When the next outgoing notice is due.
     ///
     /// # Errors

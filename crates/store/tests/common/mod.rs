@@ -112,7 +112,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0039_repairs.sql"),
         include_str!("../../migrations/0040_waiting.sql"),
         include_str!("../../migrations/0041_open_feeds.sql"),
-        include_str!("../../migrations/0042_late_versions.sql")
+        include_str!("../../migrations/0042_late_versions.sql"),
+        include_str!("../../migrations/0043_avatars.sql")
     );
     for kind in ["TRIGGER", "INDEX", "TABLE"] {
         for rest in migrations.split(&format!("CREATE {kind} ")).skip(1) {

@@ -149,7 +149,7 @@ impl From<InvitationError> for Problem {
         match error {
             InvitationError::Chat(error) => error.into(),
             InvitationError::Community(error) => error.into(),
-            InvitationError::Host(error) => error.into(),
+            InvitationError::Host(error) | InvitationError::NotFetched(error) => error.into(),
             InvitationError::NoLink | InvitationError::NoRequest => Self::absent(),
             error => Self::refused(error),
         }

@@ -232,7 +232,16 @@ pub(super) fn all_lists(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn put_list(call: &ApiCall) -> Result<Answer, Problem> {
-    let PeopleList { name, accounts } = call.object()?;
+    let PeopleList {
+        name,
+        accounts,
+        previous_name,
+    } = call.object()?;
+    if let Some(old) = previous_name
+        && !call.app.node.moderation().rename_list(&old, &name)?
+    {
+        return Err(Problem::refused(ourspace_node::api::LIST_NOT_RENAMED));
+    }
     let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
     };

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ourspace_node::{
     account::devices,
-    publishing::import::parse_date,
+    publishing::when,
     recovery::{backup::ScheduleOptions, moves::Review, repair::Repaired},
 };
 use ourspace_protocol::account::Account;
@@ -293,8 +293,11 @@ fn unreadable(call: &ApiCall) -> Result<Answer, Problem> {
 fn import(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Import { until, review } = call.sent()?;
-    let until = until
-        .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
+    let until = until.map(|date| {
+        when::Reader::new(jiff::tz::TimeZone::UTC, node.now())
+            .instant(&date)
+            .map_err(Problem::refused)
+    });
     Answer::of(
         &node
             .recovery()

@@ -309,7 +309,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "PUT",
             "/lists",
-            "Set a list's members. A list with no members is deleted.",
+            "Set a list's members, and rename it. A list with no members is deleted.",
             None,
             personal::put_list,
         ),

@@ -34,6 +34,8 @@ struct Page {
 pub(super) struct JoinRequests {
     node: Arc<Node>,
     limit: RateLimit,
+    /// The secrets of recent requests.
+    once: form::Once<String>,
 }
 
 impl JoinRequests {
@@ -41,6 +43,7 @@ impl JoinRequests {
         Self {
             node,
             limit: RateLimit::default(),
+            once: form::Once::default(),
         }
     }
 
@@ -78,18 +81,11 @@ impl JoinRequests {
             let name = form::field(&body, "name");
             let message = form::field(&body, "message");
             page.form = Some((name.clone(), message.clone()));
-            let (status, outcome) = if name.trim().is_empty() {
-                (StatusCode::UNPROCESSABLE_ENTITY, "ask-invalid")
-            } else if !self.limit.admit(client) {
-                (StatusCode::TOO_MANY_REQUESTS, "denial-too-many")
-            } else {
-                match spawn_blocking(move || node.operator()?.add_request(&name, &message)).await {
-                    Ok(Ok(Some(secret))) => {
-                        return Redirect::to(&format!("{PATH}/{secret}")).into_response();
-                    }
-                    _ => (StatusCode::SERVICE_UNAVAILABLE, "denial-too-many"),
-                }
-            };
+            let (status, outcome) =
+                match self.once.run(&body, self.add(name, message, client)).await {
+                    Ok(secret) => return Redirect::to(&format!("{PATH}/{secret}")).into_response(),
+                    Err(refusal) => refusal,
+                };
             page.outcome = Some(outcome);
             status
         } else {
@@ -97,6 +93,25 @@ impl JoinRequests {
             StatusCode::OK
         };
         reply::form(status, page.render().unwrap_or_default())
+    }
+
+    /// Stores a request and returns its secret, or else the status and the message key of a refusal.
+    async fn add(
+        &self,
+        name: String,
+        message: String,
+        client: IpAddr,
+    ) -> Result<String, (StatusCode, &'static str)> {
+        if name.trim().is_empty() {
+            return Err((StatusCode::UNPROCESSABLE_ENTITY, "ask-invalid"));
+        } else if !self.limit.admit(client) {
+            return Err((StatusCode::TOO_MANY_REQUESTS, "denial-too-many"));
+        }
+        let node = Arc::clone(&self.node);
+        match spawn_blocking(move || node.operator()?.add_request(&name, &message)).await {
+            Ok(Ok(Some(secret))) => Ok(secret),
+            _ => Err((StatusCode::SERVICE_UNAVAILABLE, "denial-too-many")),
+        }
     }
 
     async fn is_open(&self) -> bool {

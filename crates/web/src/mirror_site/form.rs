@@ -2,6 +2,7 @@
 
 use std::{
     collections::VecDeque,
+    hash::{BuildHasher as _, RandomState},
     net::IpAddr,
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
@@ -12,6 +13,7 @@ use axum::{
     extract::Request,
     http::Method,
 };
+use ourspace_protocol::hash::sha256;
 use tokio::time::timeout;
 use url::form_urlencoded;
 
@@ -53,4 +55,39 @@ impl RateLimit {
         recent.extend(has_room.then(|| (Instant::now(), client)));
         has_room
     }
+}
+
+/// The results of recent submissions, so that a form that is sent twice acts once. Its hidden field `once` is random.
+pub(super) struct Once<T>(tokio::sync::Mutex<VecDeque<([u8; 32], T)>>);
+
+impl<T> Default for Once<T> {
+    fn default() -> Self {
+        Self(Default::default())
+    }
+}
+
+impl<T: Clone> Once<T> {
+    /// Runs `act`, unless the same fields have succeeded before.
+    pub(super) async fn run<E>(
+        &self,
+        fields: &[u8],
+        act: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        let key = (!field(fields, "once").is_empty()).then(|| sha256(fields));
+        let mut recent = self.0.lock().await;
+        if let Some((_, result)) = recent.iter().find(|(known, _)| Some(*known) == key) {
+            return Ok(result.clone());
+        }
+        let result = act.await?;
+        if let Some(key) = key {
+            recent.truncate(TOTAL - 1);
+            recent.push_front((key, result.clone()));
+        }
+        Ok(result)
+    }
+}
+
+/// A value for that field.
+pub(super) fn once() -> u64 {
+    RandomState::new().hash_one(())
 }

@@ -43,6 +43,7 @@ pub(super) struct Reports {
     /// What the URL of each of the mirror's pages starts with.
     prefix: String,
     limit: RateLimit,
+    once: form::Once<()>,
 }
 
 impl Reports {
@@ -51,6 +52,7 @@ impl Reports {
             node,
             prefix: format!("{origin}/"),
             limit: RateLimit::default(),
+            once: form::Once::default(),
         }
     }
 
@@ -60,8 +62,12 @@ impl Reports {
             let page = Page::new(words, request.uri().query().unwrap_or_default().as_bytes());
             return reply::form(StatusCode::OK, page.render().unwrap_or_default());
         }
-        let mut page = Page::new(words, &form::body(request).await);
-        let (status, outcome) = self.file(&page.page, page.reason.clone(), client).await;
+        let body = form::body(request).await;
+        let mut page = Page::new(words, &body);
+        let filed = self
+            .once
+            .run(&body, self.file(&page.page, page.reason.clone(), client));
+        let (status, outcome) = filed.await.err().unwrap_or((StatusCode::OK, "report-sent"));
         page.outcome = Some(outcome);
         reply::form(status, page.render().unwrap_or_default())
     }
@@ -90,7 +96,12 @@ impl Reports {
         Found::in_memory(path, [html, link.as_bytes()].concat().into())
     }
 
-    async fn file(&self, page: &str, reason: String, client: IpAddr) -> (StatusCode, &'static str) {
+    async fn file(
+        &self,
+        page: &str,
+        reason: String,
+        client: IpAddr,
+    ) -> Result<(), (StatusCode, &'static str)> {
         // The fragment may hold an invitation.
         let url = page
             .split('#')
@@ -100,15 +111,15 @@ impl Reports {
         let Some(url) = url.filter(|url| {
             url.starts_with(&self.prefix) && url.len() <= URL_BYTES && !reason.trim().is_empty()
         }) else {
-            return (StatusCode::UNPROCESSABLE_ENTITY, "report-invalid");
+            return Err((StatusCode::UNPROCESSABLE_ENTITY, "report-invalid"));
         };
         if !self.limit.admit(client) {
-            return (StatusCode::TOO_MANY_REQUESTS, "report-later");
+            return Err((StatusCode::TOO_MANY_REQUESTS, "report-later"));
         }
         let node = Arc::clone(&self.node);
         match spawn_blocking(move || node.operator()?.add_report(&url, &reason)).await {
-            Ok(Ok(true)) => (StatusCode::OK, "report-sent"),
-            _ => (StatusCode::SERVICE_UNAVAILABLE, "report-later"),
+            Ok(Ok(true)) => Ok(()),
+            _ => Err((StatusCode::SERVICE_UNAVAILABLE, "report-later")),
         }
     }
 }

@@ -22,6 +22,7 @@ use super::{
     blocking::Blocking,
     error::{PageError, PageResult},
     held::next_page,
+    mentions::{self, Names},
     request::{PageRequest, Shell, go, html},
     upload::Form,
 };
@@ -46,7 +47,8 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 #[template(path = "drafts.html")]
 struct List {
     shell: Shell,
-    drafts: Vec<ArticleDraft>,
+    /// Each with the names that stand for the addresses in its text.
+    drafts: Vec<(ArticleDraft, Names)>,
     now: u64,
     communities: Vec<(Peer, String)>,
 }
@@ -61,7 +63,7 @@ impl List {
 
     /// Live updates would replace their forms.
     fn has_posts(&self) -> bool {
-        self.drafts.iter().any(|draft| draft.post.is_some())
+        self.drafts.iter().any(|(draft, _)| draft.post.is_some())
     }
 }
 
@@ -92,10 +94,20 @@ fn shell(request: &PageRequest, title: &str) -> Result<Shell, PageError> {
 }
 
 fn list(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut drafts = Vec::new();
+    for mut draft in snapshot.drafts()? {
+        let mut names = Names::new();
+        if draft.post.is_some() {
+            (draft.content.text, names) = mentions::with_names(&view, &draft.content.text)?;
+        }
+        drafts.push((draft, names));
+    }
     html(&List {
-        shell: shell(request, "articles")?,
-        drafts: request.snapshot()?.drafts()?,
-        communities: request.snapshot()?.community_names()?,
+        shell: request.shell(&view, "own", request.words.t("articles"))?,
+        drafts,
+        communities: snapshot.community_names()?,
         now: request.node().now(),
     })
 }
@@ -111,10 +123,13 @@ fn cover_url(request: &PageRequest, draft: &ArticleDraft) -> String {
 }
 
 fn editor(request: &PageRequest, draft: Option<ArticleDraft>, error: Option<String>) -> PageResult {
-    let (content, cover) = draft
+    let (mut content, cover) = draft
         .as_ref()
         .map(|draft| (draft.content.clone(), cover_url(request, draft)))
         .unwrap_or_default();
+    if draft.is_none() {
+        content.language = request.post_language()?.unwrap_or_default();
+    }
     html(&Editor {
         shell: shell(request, "article-new")?,
         draft,
@@ -146,7 +161,7 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
         .answer(move |request| {
             let form = form?;
             let mut draft = request.snapshot()?.draft(id)?;
-            draft.content.text = content(&form).text;
+            draft.content.text = mentions::with_addresses(&content(&form).text, form.fields());
             request
                 .node()
                 .articles()

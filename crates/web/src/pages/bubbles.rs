@@ -42,6 +42,13 @@ impl Bubble {
             .all(|file| file.state == Download::Complete)
     }
 
+    pub(super) fn has_waiting_reaction(&self) -> bool {
+        let messages = self.earlier.iter().chain([&self.message]);
+        messages
+            .flat_map(|one| &one.extras.reactions)
+            .any(|one| one.waiting)
+    }
+
     pub(super) fn first(&self) -> &MessageView {
         self.earlier.first().unwrap_or(&self.message)
     }

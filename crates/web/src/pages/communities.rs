@@ -27,7 +27,7 @@ use super::{
 use crate::{
     i18n::Locale,
     state::AppState,
-    view::{Post, View},
+    view::{Post, View, shut_out},
 };
 
 /// Posts per page, the limit for a page that has grown while open, and the most results of a search.
@@ -74,9 +74,7 @@ fn obstacle(community: &CommunityView) -> Option<&'static str> {
     match community.state {
         MemberState::Joining => Some("community-joining"),
         MemberState::Refused => community.refusal.map(invitation::denial_key),
-        MemberState::Banned if community.private => Some("community-banned-private"),
-        MemberState::NotAdmitted => Some("community-not-admitted"),
-        MemberState::Banned => Some("community-banned"),
+        MemberState::Banned | MemberState::NotAdmitted => shut_out(community),
         MemberState::Member | MemberState::Moderator => {
             community.awaits_key.then_some("community-awaits-key")
         }

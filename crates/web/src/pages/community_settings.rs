@@ -90,7 +90,7 @@ fn members(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {
     for one in all.iter().take(SHOWN) {
         let mut person = view.person(one.account)?;
         if !one.display_name.is_empty() && snapshot.follow(one.account)?.is_none() {
-            person.name.clone_from(&one.display_name);
+            person = view.renamed(person, &one.display_name)?;
         }
         members.push(person);
     }
@@ -113,14 +113,18 @@ fn members(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {
 struct HeldPage {
     shell: Shell,
     community: CommunityView,
-    posts: Vec<Post>,
+    /// Each with whether it is a post, and not a like or a vote.
+    posts: Vec<(Post, bool)>,
 }
 
 fn held(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let all = snapshot.held_in_community(id)?;
-    let posts = all.iter().map(|hit| view.post(hit.account, &hit.item));
+    let posts = all.iter().map(|hit| {
+        view.post(hit.account, &hit.item)
+            .map(|post| (post, hit.item.kind.is_post()))
+    });
     html(&HeldPage {
         posts: posts.collect::<Result<_, _>>()?,
         shell: request.shell(&view, "people", request.words.t("community-held"))?,
@@ -176,17 +180,22 @@ async fn decide(request: PageRequest, Path(id): Path<Peer>, Form(form): Form<Dec
 struct SettingsPage {
     shell: Shell,
     community: CommunityView,
+    /// Whether the user is the only moderator of other members, and so cannot leave.
+    must_appoint: bool,
 }
 
 fn settings(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {
     let snapshot = request.snapshot()?;
+    let community = snapshot.community(id)?;
     html(&SettingsPage {
+        must_appoint: community.moderators == [request.own()]
+            && snapshot.community_members(id)?.len() > 1,
         shell: request.shell(
             &request.view(&snapshot)?,
             "people",
             request.words.t("settings"),
         )?,
-        community: snapshot.community(id)?,
+        community,
     })
 }
 

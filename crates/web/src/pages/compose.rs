@@ -265,7 +265,7 @@ pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
 }
 
 fn post(request: &PageRequest, form: &Form) -> PageResult {
-    let typed = typed(form);
+    let typed = typed(request, form)?;
     let text = &typed.text;
     if text.trim().is_empty() && form.files.is_empty() {
         return Err(PageError::known("write-nothing"));
@@ -315,7 +315,7 @@ fn schedule(request: &PageRequest, form: &Form, composer: Composer<'_>) -> PageR
     });
     let draft = Draft {
         more: card.into_iter().collect(),
-        ..typed(form)
+        ..typed(request, form)?
     };
     let files = Vec::from_iter(form.files.iter().map(|(file, alt)| (file, alt.clone())));
     composer.schedule(draft, files, form.time()?)?;
@@ -391,7 +391,7 @@ pub(super) async fn copies(request: PageRequest, body: Multipart) -> Response {
             let files: Vec<Chosen> = serde_json::from_str(form.text("files")).unwrap_or_default();
             let draft = Draft {
                 attachments: files.into_iter().map(Attachment::from).collect(),
-                ..typed(&form)
+                ..typed(request, &form)?
             };
             html(&Copies {
                 words: request.words,
@@ -401,16 +401,17 @@ pub(super) async fn copies(request: PageRequest, body: Multipart) -> Response {
         .await
 }
 
-fn typed(form: &Form) -> Draft {
-    Draft {
+fn typed(request: &PageRequest, form: &Form) -> Result<Draft, PageError> {
+    Ok(Draft {
         text: form.text("text").replace("\r\n", "\n"),
         title: form.given("title").map(str::to_owned),
         labels: Labels {
             warning: form.given("warning").map(str::to_owned),
+            language: request.post_language()?,
             ..Labels::default()
         },
         ..Draft::default()
-    }
+    })
 }
 
 fn poll_options(form: &Form) -> Vec<String> {

@@ -45,11 +45,11 @@ pub(super) async fn page(request: PageRequest, Query(Search { q }): Query<Search
             for one in found {
                 let mut person = view.person(one.account)?;
                 if person.name == person.short && !one.display_name.is_empty() {
-                    person.name = one.display_name;
+                    person = view.renamed(person, &one.display_name)?;
                 }
                 let handle = one.handle.map(|handle| format!("@{handle}"));
                 people.push(Suggested {
-                    why: handle.unwrap_or_else(|| person.short.clone()),
+                    why: handle.unwrap_or_else(|| person.label().to_owned()),
                     person,
                 });
             }

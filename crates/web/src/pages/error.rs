@@ -10,6 +10,7 @@ use ourspace_node::{
     account::{access::AccessError, devices::DevicesError},
     api::{FollowsError, ModerationError, ReactionError, TargetError, VoteError},
     blog::articles::ArticleError,
+    blog::website::WebsiteError,
     hosting::HostError,
     publishing::{
         attach::AttachError,
@@ -23,6 +24,7 @@ use ourspace_node::{
         follows::FollowError, mirror::MirrorError, notices::ThreadError, webfeeds::WebFeedError,
     },
 };
+use ourspace_protocol::feed::check::ItemError;
 use ourspace_protocol::{account::AccountError, host, verify::Refusal};
 use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
 
@@ -133,7 +135,7 @@ impl PageError {
             "pay-recipient" => "to",
             "password-too-weak" => "password",
             "password-differs" => "again",
-            "backups-no-folder" => "folder",
+            "backups-no-folder" | "folder-relative" => "folder",
             "host-code-invalid" | "host-code-used" => "code",
             "host-handle-invalid" | "host-handle-taken" => "handle",
             "guardians-numbers" => "number",
@@ -210,7 +212,7 @@ macro_rules! refusals {
 }
 
 failures!(HomeError, ReadError, FindError, std::io::Error);
-refusals!(ourspace_node::blog::website::WebsiteError, MirrorError);
+refusals!(MirrorError);
 
 /// Maps common errors to localized messages. Rare ones keep their English text.
 macro_rules! known {
@@ -245,6 +247,7 @@ known!(
         HostError::Refused(host::Refusal::Code) | HostError::AlreadyPaired => Some("host-code-used"),
         HostError::Refused(host::Refusal::Full) => Some("host-no-room"),
         HostError::Refused(host::Refusal::Revoked) => Some("host-revoked"),
+        HostError::Unreachable if !crate::ON_DESKTOP => Some("host-no-answer"),
         HostError::Unreachable => Some("host-unreachable"),
         HostError::Outdated => Some("host-outdated"),
         HostError::Handle => Some("host-handle-invalid"),
@@ -281,13 +284,7 @@ known!(
         DevicesError::TooMany => Some("device-many"),
         _ => None,
     },
-    PublishError: |error| match error {
-        PublishError::Expired(_) => Some("device-over"),
-        PublishError::ClockBehind { .. } | PublishError::SignedAhead { .. } => Some("clock-wrong"),
-        PublishError::Outdated | PublishError::Behind => Some("feed-behind"),
-        PublishError::InvalidRecord(Refusal::EpochSuperseded) => Some("device-taken-back"),
-        _ => None,
-    },
+    WebsiteError: |error| matches!(error, WebsiteError::Relative).then_some("folder-relative"),
     ImportError: |error| match error {
         ImportError::Source(SourceError::NotAFeed(_) | SourceError::Syntax { .. } | SourceError::Archive(_)) => {
             Some("moving-wrong")
@@ -301,6 +298,35 @@ known!(
         _ => None,
     }
 );
+
+impl From<PublishError> for PageError {
+    fn from(error: PublishError) -> Self {
+        let key = match error {
+            PublishError::Refused(cause) => {
+                return (cause
+                    .downcast::<ourspace_node::communities::CommunityError>()
+                    .map(|error| Self::from(*error)))
+                .or_else(|cause| {
+                    cause
+                        .downcast::<FriendError>()
+                        .map(|error| Self::from(*error))
+                })
+                .unwrap_or_else(Self::refused);
+            }
+            PublishError::Item(ItemError::TooLong { field, .. }) => {
+                return Self::known("field-too-long").at(field);
+            }
+            PublishError::Expired(_) => Some("device-over"),
+            PublishError::ClockBehind { .. } | PublishError::SignedAhead { .. } => {
+                Some("clock-wrong")
+            }
+            PublishError::Outdated | PublishError::Behind => Some("feed-behind"),
+            PublishError::InvalidRecord(Refusal::EpochSuperseded) => Some("device-taken-back"),
+            _ => None,
+        };
+        Self::localized(&error, key)
+    }
+}
 
 impl From<AttachError> for PageError {
     fn from(error: AttachError) -> Self {

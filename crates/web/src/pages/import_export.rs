@@ -13,7 +13,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::publishing::{
-    import::{Choices, Options, Part, Progress, Source},
+    import::{Choices, Options, Part, Progress, Source, bundle, is_markdown},
     site::{self, Category, KeptExport, Show, Step},
 };
 use serde::Deserialize;
@@ -110,9 +110,11 @@ pub(super) fn keep(request: &PageRequest, Fields(form): Fields<Keep>) -> PageRes
         },
         problem: None,
     };
+    let relative = request.words.t("folder-relative");
     Ok(begin(request, |app| {
         match app.node.keep_exported(kept, &mut |step| watch(app, step)) {
             Ok(report) => State::Exported(report.warnings),
+            Err(ourspace_node::api::KeepError::Relative) => State::Failed(relative),
             Err(error) => State::Failed(error.to_string()),
         }
     }))
@@ -144,6 +146,11 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
         .answer(move |request| {
             let mut form = form?;
             let profile = form.given("profile").is_some();
+            if form.file_names.iter().any(|name| is_markdown(name)) {
+                let files = form.files.drain(..).map(|(file, _)| file);
+                let archive = bundle(form.file_names.drain(..).zip(files), request.home().path())?;
+                form.files.push((archive, String::new()));
+            }
             let (file, _) = form
                 .files
                 .pop()

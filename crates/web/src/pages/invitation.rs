@@ -58,7 +58,9 @@ impl From<InvitationError> for PageError {
             InvitationError::Chat(error) => return error.into(),
             InvitationError::Community(error) => return error.into(),
             InvitationError::Host(HostError::Refused(Refusal::Code)) => "invitation-code-used",
-            InvitationError::Host(HostError::Unreachable) => "invitation-unreachable",
+            InvitationError::Host(HostError::Unreachable) | InvitationError::NotFetched(_) => {
+                "invitation-unreachable"
+            }
             InvitationError::Host(error) => return error.into(),
             error => return Self::failed(error),
         })
@@ -69,6 +71,7 @@ impl From<InvitationError> for PageError {
 #[template(path = "invitation.html")]
 struct Page {
     shell: Shell,
+    labels: crate::view::Labels,
     invitation: InvitationView,
     name: String,
     face: String,
@@ -186,6 +189,7 @@ fn show(
     members.retain(|one| one.account != request.own() && !one.display_name.is_empty());
     members.sort_by_key(|one| !one.admin);
     html(&Page {
+        labels: view.labels([(invitation.account, &*invitation.display_name)])?,
         members: names(
             &view,
             members.iter().take(NAMED_MEMBERS).map(|one| one.account),

@@ -46,6 +46,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 #[template(path = "invite.html")]
 struct Page {
     shell: Shell,
+    labels: crate::view::Labels,
     invite: Invite,
     /// Its link, as a web URL if the user has a website.
     url: String,
@@ -223,10 +224,12 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
             let mut requests = view.friend_requests()?;
             let applicants = || links.iter().flat_map(|link| &link.requests);
             requests.retain(|person| applicants().all(|one| one.account != person.account));
+            let labels = view.labels(applicants().map(|one| (one.account, &*one.display_name)))?;
             let hosts = node.hosts().status()?.hosts;
             let responds = |host: &HostView| host.state != HostState::Unreachable;
             let places = node.invitations().known_places()?;
             html(&Page {
+                labels,
                 is_stranded: !hosts.is_empty() && !hosts.iter().any(responds),
                 shown: new?.map(show).transpose()?,
                 url: snapshot.web_links(request.own())?.invite(&invite.link),

@@ -4,15 +4,17 @@ use askama::Template;
 use axum::{Form, response::Response};
 use ourspace_node::{
     api::{InvitationError, Node, Scope, Scopes, Token},
+    communities::MemberState,
     hosting::{
         DEFAULT_QUOTA, FrontPageChange, HostError, HostPairing, HostedUser, JoinAnswer,
         MirrorStatus, OperatorCommand,
     },
-    messages::{ChatState, ChatView},
+    messages::ChatState,
 };
 use ourspace_protocol::{
     account::Account,
     time::{Millis, parse_rfc3339},
+    tox::Peer,
 };
 use serde::Deserialize;
 use tokio::runtime::Handle;
@@ -37,8 +39,8 @@ struct Controls {
     now: Millis,
     mirror: MirrorStatus,
     findings: Vec<Finding>,
-    /// The groups to which the operator can invite a visitor; `None` on the mirror, which has no account.
-    groups: Option<Vec<ChatView>>,
+    /// The communities and groups to which the operator can invite, with their names; `None` on the mirror, which has no account.
+    groups: Option<Vec<(Peer, String)>>,
     created: Option<Created>,
     /// A removal to confirm: the key of the question, and the URL.
     removal: Option<(&'static str, String)>,
@@ -323,7 +325,14 @@ fn render(
         chat.state == ChatState::Joined
             && members.any(|one| one.admin && one.account == request.own())
     });
-    controls.groups = Some(groups);
+    let mut communities = snapshot.communities()?;
+    communities.retain(|one| one.state == MemberState::Moderator);
+    let communities = communities.into_iter().map(|one| (one.id, one.name));
+    controls.groups = Some(
+        communities
+            .chain(groups.into_iter().map(|one| (one.id, one.name)))
+            .collect(),
+    );
     let shell = request.shell(&request.view(&snapshot)?, "settings", words.t("operator"))?;
     html(&OperatorPage { shell, controls })
 }

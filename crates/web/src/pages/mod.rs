@@ -73,6 +73,7 @@ mod phrase_backup;
 mod phrase_check;
 mod phrase_steps;
 mod phrases;
+mod post_language;
 mod preview;
 mod problems;
 mod profile;
@@ -93,6 +94,7 @@ pub(crate) mod start;
 mod start_over;
 mod starter_packs;
 mod startup;
+mod streams;
 mod system_notifications;
 mod thread;
 mod timeline;
@@ -104,8 +106,8 @@ mod website;
 use std::sync::Arc;
 
 use axum::{
-    Extension, Router,
-    extract::{DefaultBodyLimit, Path, Query, Request, State},
+    Router,
+    extract::DefaultBodyLimit,
     http::{Method, StatusCode, Uri},
     middleware,
     response::{IntoResponse as _, Response},
@@ -115,7 +117,7 @@ use axum::{
 use blocking::{Blocking, Offloaded};
 use request::PageRequest;
 
-use crate::{ON_DESKTOP, assets, auth::Session, live, state::AppState};
+use crate::{ON_DESKTOP, assets, state::AppState};
 
 /// Maximum size in bytes of a form without files, enough for the longest text when URL-encoded.
 const BODY: usize = 8 << 20;
@@ -128,7 +130,11 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
             "/catch-up",
             get(Blocking(catch_up::catch_up)).post(Blocking(read_position::caught_up)),
         )
-        .route("/lists", post(Blocking(lists::put)))
+        .route(
+            "/lists",
+            get(Blocking(lists::page)).post(Blocking(lists::put)),
+        )
+        .route("/lists/change", post(Blocking(lists::change)))
         .route("/scan", post(scan::scan).layer(files()))
         .merge(if ON_DESKTOP {
             desktop_only()
@@ -176,8 +182,8 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(chat::router().merge(chat_settings::router()))
         .merge(settings_and_access().merge(recovery::router()))
         .merge(writing())
-        .route("/live", get(hear))
-        .route("/media/{account}/{*path}", get(media))
+        .route("/live", get(streams::hear))
+        .route("/media/{account}/{*path}", get(streams::media))
         .route("/face/{account}", get(crate::identicon::face))
         .route("/preview/{hash}", get(crate::identicon::preview))
         .route(
@@ -345,6 +351,10 @@ fn connecting() -> Router<Arc<AppState>> {
             "/operator",
             get(mirror_status::page).post(mirror_status::change),
         )
+        .route(
+            "/avatars/{account}/{written}",
+            get(Blocking(preview::avatar)),
+        )
         .route("/previews", post(Blocking(preview::fetch)))
         .route("/previews/{account}/{*path}", get(Blocking(preview::image)))
         .route(
@@ -432,44 +442,6 @@ fn open<S: Clone + Send + Sync + 'static>() -> Router<S> {
         .route("/assets/{version}/{*name}", get(assets::asset))
         .route("/manifest.webmanifest", get(assets::manifest))
         .route("/push-worker.js", get(assets::push_worker))
-}
-
-async fn media(
-    State(app): State<Arc<AppState>>,
-    Path((account, path)): Path<(String, String)>,
-    request: Request,
-) -> Response {
-    let (parts, _) = request.into_parts();
-    crate::files::give(
-        (&app.node, &app.site),
-        (&account, format!("media/{path}")),
-        &parts,
-        true,
-    )
-    .await
-}
-
-/// A page's position in the event stream.
-#[derive(Debug, serde::Deserialize)]
-struct Heard {
-    after: Option<String>,
-    /// Sent by the pages that show messages.
-    messages: Option<String>,
-}
-
-async fn hear(
-    State(app): State<Arc<AppState>>,
-    Extension(session): Extension<Session>,
-    Query(heard): Query<Heard>,
-) -> Response {
-    let messenger = heard.messages.and(app.node.daemon().messenger());
-    let messages = messenger.map(ourspace_node::messages::Messenger::subscribe);
-    live::events(
-        app.node.daemon().events(),
-        heard.after.as_deref(),
-        messages,
-        move || session.is_valid(),
-    )
 }
 
 /// Redirects a GET of a form's action URL, which has no page of its own, to the form.

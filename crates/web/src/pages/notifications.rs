@@ -4,6 +4,7 @@ use askama::Template;
 use axum::response::IntoResponse as _;
 use ourspace_node::{
     api::Notification, communities::of_audience, payments::Status, people::friends::FriendState,
+    sync::notices::EventDetail,
 };
 use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
@@ -149,7 +150,9 @@ fn alert(view: &View<'_>, notification: &Notification) -> Result<Alert, PageErro
         post = Some(view.post(one.account, &known)?);
     }
     let about = match &one.about {
-        Some(Target::Item(..)) if one.reason == "event_canceled" && item.is_none() => {
+        Some(Target::Item(..))
+            if ["event_canceled", "event_removed"].contains(&one.reason) && item.is_none() =>
+        {
             Some("/events".to_owned())
         }
         Some(Target::Item(account, id)) => Some(format!("/at/{account}/{id}")),
@@ -207,6 +210,13 @@ pub(super) fn reason(
         {
             view.words.t("reason-like-private")
         }
+        None if let [first, rest @ ..] = &one.changed[..] => view.words.t(match (first, rest) {
+            (EventDetail::Restored, _) => "reason-event-restored",
+            (EventDetail::Time, [EventDetail::Place, ..]) => "reason-event-time-place",
+            (EventDetail::Time, _) => "reason-event-time",
+            (EventDetail::Place, _) => "reason-event-place",
+            (EventDetail::Title, _) => "reason-event-title",
+        }),
         None => view
             .words
             .t(&format!("reason-{}", one.reason.replace('_', "-"))),

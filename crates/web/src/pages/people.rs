@@ -183,7 +183,7 @@ impl Suggestions {
             let mut person = view.person(one.account)?;
             let why = Explain(view.words).suggestion(&one);
             if person.name == person.short && !one.display_name.is_empty() {
-                person.name = one.display_name;
+                person = view.renamed(person, &one.display_name)?;
             }
             match one.group {
                 SuggestionGroup::Mutual => mutual.push(Suggested { person, why }),

@@ -170,3 +170,17 @@ pub(super) fn image(
     )
         .into_response())
 }
+
+/// The small profile image of an account that is not followed. The date in its path changes with it.
+pub(super) fn avatar(
+    request: &PageRequest,
+    Path((account, _)): Path<(Account, u64)>,
+) -> PageResult {
+    let avatar = request.snapshot()?.announced_avatar(account)?;
+    let (webp, _) = avatar.ok_or_else(PageError::absent)?;
+    let headers = [
+        (CONTENT_TYPE, "image/webp"),
+        (CACHE_CONTROL, "private, max-age=86400"),
+    ];
+    Ok((headers, webp).into_response())
+}

@@ -122,6 +122,7 @@ struct About {
 struct Contact {
     /// The link to the profile itself.
     url: String,
+    website: Option<String>,
     links: Vec<(String, String)>,
     addresses: Vec<FeedAddress>,
 }
@@ -325,6 +326,7 @@ fn about(
             url: snapshot
                 .web_links(account)?
                 .invite(&format!("ourspace:{account}")),
+            website: snapshot.web_links(account)?.website().map(str::to_owned),
             links: links(profile),
             addresses: snapshot.addresses(account)?,
         },

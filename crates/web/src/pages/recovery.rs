@@ -84,6 +84,7 @@ impl From<ScheduleError> for PageError {
 #[template(path = "recovery.html")]
 struct Page {
     shell: Shell,
+    labels: crate::view::Labels,
     tabs: Vec<Tab>,
     has_key: bool,
     /// Whether the recovery phrase has yet to be written down.
@@ -121,7 +122,9 @@ impl Page {
             .filter(|one| one.state == FriendState::Friends && !one.unconfirmed && !one.moved);
         let hosts = request.node().hosts().status()?.hosts;
         let has_mirror_backup = hosts.iter().any(|host| host.backup.current);
+        let all = snapshot.friends()?;
         Ok(Self {
+            labels: view.labels(all.iter().map(|one| (one.account, &*one.display_name)))?,
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
             has_pending_phrases: request.node().phrases().are_pending()?,

@@ -286,6 +286,7 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             let edit = ProfileEdit {
                 display_name: touched("name", "name-before"),
                 bio: touched("bio", "bio-before"),
+                language: touched("post-language", "post-language-before"),
                 banner,
                 avatar,
                 ..ProfileEdit::default()

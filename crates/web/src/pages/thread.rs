@@ -40,7 +40,8 @@ struct Page {
     shell: Shell,
     root: Option<Post>,
     article: Option<Reading>,
-    may_reply: bool,
+    /// The message key that says why the user cannot reply.
+    no_replies: Option<&'static str>,
     may_lack_replies: bool,
     /// Whether the root post was deleted, and whether it is the requested post.
     deleted: bool,
@@ -119,6 +120,9 @@ pub(super) fn thread(
     Query(part): Query<Part>,
 ) -> PageResult {
     let requested = item(&format!("{account}/{id}"))?;
+    if request.snapshot()?.is_event_removed(requested)? {
+        return Err(PageError::known("event-removed"));
+    }
     if (request.visits || request.swaps) && needs_preview(request, requested)? {
         return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
     }
@@ -155,7 +159,13 @@ pub(super) fn thread(
         shell,
         root,
         article: article(&view, requested)?,
-        may_reply: snapshot.may_reply(requested, request.own())?,
+        no_replies: match view
+            .within(requested.0, requested.1)?
+            .and_then(|one| one.shut_out)
+        {
+            None if !snapshot.may_reply(requested, request.own())? => Some("replies-limited"),
+            shut_out => shut_out,
+        },
         deleted,
         asks_first,
         answers,

@@ -129,6 +129,8 @@ enum Start {
 struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
+    /// For a list, the path of the page that manages it.
+    list_settings: Option<String>,
     requests: Vec<Person>,
     notices: Vec<club_notices::Notice>,
     /// On an empty timeline, the groups whose members the user could follow.
@@ -217,6 +219,7 @@ pub(super) fn timeline(request: &PageRequest, Query(params): Query<Params>) -> P
             false => Vec::new(),
         },
         tabs: Tab::all(request.words, &snapshot, &at)?,
+        list_settings: params.list.as_deref().map(lists::settings),
         posts,
         newest,
         notes: params.before.is_none() && at == "/",

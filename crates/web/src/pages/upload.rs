@@ -27,6 +27,8 @@ pub(super) struct Form {
     texts: BTreeMap<String, String>,
     /// The selected files with their alt text. They are anonymous and are deleted on close.
     pub(super) files: Vec<(File, String)>,
+    /// The names of the selected files.
+    pub(super) file_names: Vec<String>,
     /// The further posts of a thread.
     pub(super) thread: Vec<String>,
     /// The profile banner, which is not among them.
@@ -46,8 +48,10 @@ impl Form {
             };
             match field.name() {
                 Some("file") => {
+                    let name = field.file_name().unwrap_or_default().to_owned();
                     let file = file(field, scratch).await?;
                     chosen = file.is_some();
+                    form.file_names.extend(chosen.then_some(name));
                     form.files.extend(file.map(|file| (file, String::new())));
                 }
                 Some("banner") => form.banner = file(field, scratch).await?,
@@ -86,6 +90,10 @@ impl Form {
     /// Removes the form's uploads after publishing.
     pub(super) fn done(&self) {
         self.uploads.iter().for_each(Upload::forget);
+    }
+
+    pub(super) fn fields(&self) -> &BTreeMap<String, String> {
+        &self.texts
     }
 
     /// A field's value; empty if missing.

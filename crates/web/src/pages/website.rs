@@ -43,6 +43,8 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 struct Page {
     shell: Shell,
     site: WebsiteSettings,
+    /// Its URL on the user's mirror.
+    hosted: Option<String>,
     /// The URLs of the public web server; `None` while it is off.
     served: Option<Vec<String>>,
     tor_only: bool,
@@ -53,13 +55,19 @@ async fn page(request: PageRequest) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
+            let site = snapshot.website()?.unwrap_or_default();
+            let links = snapshot.web_links(request.own())?;
             html(&Page {
+                hosted: links
+                    .website()
+                    .filter(|url| *url != site.url)
+                    .map(str::to_owned),
                 shell: request.shell(
                     &request.view(&snapshot)?,
                     "own",
                     request.words.t("website"),
                 )?,
-                site: snapshot.website()?.unwrap_or_default(),
+                site,
                 served: request
                     .node()
                     .daemon()

@@ -3,11 +3,17 @@
 use askama::Template;
 use ourspace_node::{
     Home,
-    api::{Content, FindError, Found, Resource},
+    api::{Content, FindError, Found, NameQuery, Resource},
+    blog::website::DATE_SCRIPT,
     communities::page::{self, CommunityPage, PagePost},
+    publishing::events,
 };
 use ourspace_protocol::{
-    feed::{markdown, model::Target},
+    event::Event,
+    feed::{
+        markdown,
+        model::{Item, Target},
+    },
     time::{Millis, rfc822, rfc3339},
     tox::Peer,
 };
@@ -40,16 +46,52 @@ struct Body<'p> {
     post: &'p PagePost,
     /// Sanitized HTML.
     text: String,
+    /// Set on the page, which shows an event and a poll apart from the text. RSS keeps them in it.
+    words: Option<Locale>,
 }
 
-fn body(base: &str, post: &PagePost) -> String {
-    let text = markdown::content_html(&post.item);
+impl Page {
+    /// The pinned posts, and then the others. Each comes with whether it is pinned.
+    fn posts(&self) -> Vec<(&PagePost, bool)> {
+        let is_pinned = |post: &&PagePost| self.page.pinned.iter().any(|one| uri(one) == uri(post));
+        let others = self.page.posts.iter().filter(|post| !is_pinned(post));
+        let all = self.page.pinned.iter().chain(others);
+        all.map(|post| (post, is_pinned(&post))).collect()
+    }
+}
+
+/// A post, with its author's continuations.
+fn body(base: &str, post: &PagePost, words: Option<Locale>) -> String {
+    let parts = [post].into_iter().chain(&post.thread);
+    parts.map(|one| part(base, one, words)).collect()
+}
+
+fn part(base: &str, post: &PagePost, words: Option<Locale>) -> String {
+    let text = words.map_or(&*post.item.text, |_| events::own_text(&post.item));
+    let text = markdown::content_html(&Item {
+        text: text.to_owned(),
+        ..post.item.clone()
+    });
     let text = text.replace("<img src=\"media/", &format!("<img src=\"{base}media/"));
-    Body { base, post, text }.render().unwrap_or_default()
+    Body {
+        base,
+        post,
+        text,
+        words,
+    }
+    .render()
+    .unwrap_or_default()
 }
 
-fn author(post: &PagePost) -> String {
-    format!("{} {}", post.name, post.author.short())
+/// An author's name, with their address if it is empty, could imitate another, or another author on the page has it.
+fn author(page: &CommunityPage, post: &PagePost) -> String {
+    let name = NameQuery::new(&post.name);
+    let mut all = page.pinned.iter().chain(&page.posts);
+    let is_shared = all.any(|other| other.author != post.author && name.is(&other.name));
+    match post.name.is_empty() || is_shared || ourspace_node::api::may_imitate(&post.name) {
+        true => format!("{} {}", post.name, post.author.short()),
+        false => post.name.clone(),
+    }
 }
 
 fn uri(post: &PagePost) -> String {
@@ -76,6 +118,9 @@ pub(crate) fn find(
             immutable: false,
             content: Content::Kept(file),
         }));
+    }
+    if name == "dates.js" {
+        return Ok(Found::in_memory(name, DATE_SCRIPT.into()));
     }
     let is_known = ["", "feed.xml", "picture.webp"].contains(&name);
     let Some(page) = is_known

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ourspace_node::{
-    communities::{InCommunity, MemberState},
+    communities::{CommunityView, InCommunity, MemberState},
     reading::read::ReadError,
 };
 use ourspace_protocol::{
@@ -20,10 +20,21 @@ pub(crate) struct Within {
     pub(crate) is_moderated_by_user: bool,
     pub(crate) is_by_moderator: bool,
     pub(crate) is_pinned: bool,
+    pub(crate) shut_out: Option<&'static str>,
+}
+
+/// The message key that says why the user is no longer a member, if they are not.
+pub(crate) fn shut_out(community: &CommunityView) -> Option<&'static str> {
+    match community.state {
+        MemberState::Banned if community.private => Some("community-banned-private"),
+        MemberState::Banned => Some("community-banned"),
+        MemberState::NotAdmitted => Some("community-not-admitted"),
+        _ => None,
+    }
 }
 
 impl View<'_> {
-    pub(super) fn within(&self, account: Account, id: ItemId) -> Result<Option<Within>, ReadError> {
+    pub(crate) fn within(&self, account: Account, id: ItemId) -> Result<Option<Within>, ReadError> {
         let Some(place) = self.snapshot.community_of((account, id))? else {
             return Ok(None);
         };
@@ -39,6 +50,7 @@ impl View<'_> {
             is_pinned: community
                 .iter()
                 .any(|one| one.pins.contains(&Target::Item(account, id))),
+            shut_out: community.as_deref().and_then(shut_out),
             place,
         }))
     }

@@ -39,6 +39,8 @@ pub(crate) struct Controls {
     /// The message key that says who may reply, unless everyone may.
     pub(crate) limit: Option<&'static str>,
     pub(crate) may_reply: bool,
+    /// The message key that says why the user can no longer take part in its community.
+    pub(crate) shut_out: Option<&'static str>,
     /// A demo account's key is discarded, so a tip would be lost.
     pub(crate) is_demo: bool,
     /// For a reply in the user's thread, whether their website shows it.
@@ -128,6 +130,7 @@ impl View<'_> {
             },
             pinned: account == self.own && self.snapshot.is_pinned(account, item.id)?,
             limit,
+            shut_out: None,
             may_reply: match thread_of(item).or(limit.map(|_| (account, item.id))) {
                 Some(root) => cached(&self.open_threads, root, || {
                     self.snapshot.may_reply(root, self.own)

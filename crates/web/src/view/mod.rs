@@ -5,6 +5,7 @@
 
 mod article;
 mod community;
+mod delivery;
 mod emoji;
 mod excerpt;
 mod extras;
@@ -39,10 +40,11 @@ use ourspace_protocol::{
 };
 
 pub(crate) use article::Reading;
+pub(crate) use community::shut_out;
 pub(crate) use extras::answer_key;
 pub(crate) use feed::FeedCard;
 pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
-pub(crate) use person::Person;
+pub(crate) use person::{Labels, Person};
 pub(crate) use post::{Body, Joint, Named, Post};
 pub(crate) use preview::PreviewPost;
 
@@ -63,9 +65,10 @@ pub(crate) struct View<'r> {
     open_threads: RefCell<HashMap<(Account, ItemId), bool>>,
     communities: RefCell<HashMap<Peer, Option<Rc<CommunityView>>>>,
     demo_accounts: Vec<Account>,
-    /// The time up to which another node has the user's posts. Only the first later post of a page
-    /// is marked as not delivered.
-    reached: Cell<Millis>,
+    /// Whether the page has a post that is marked as not delivered.
+    has_undelivered: Cell<bool>,
+    /// The posts to which a response of the user waits at the gate.
+    waiting_responses: std::cell::OnceCell<Vec<(Account, ItemId)>>,
     /// Accounts that are reached only through relays that carry no media.
     pub(crate) relayed: Vec<Account>,
     /// Cached profiles of accounts that are not followed.
@@ -92,7 +95,8 @@ impl<'r> View<'r> {
             demo_accounts: snapshot.setting(&DEMO_ACCOUNTS)?,
             relayed: Vec::new(),
             previews: None,
-            reached: Cell::new(snapshot.replicated_until()?.unwrap_or(Millis::MAX)),
+            has_undelivered: Cell::new(false),
+            waiting_responses: std::cell::OnceCell::new(),
         })
     }
 }

@@ -1,5 +1,7 @@
 //! The view model for an account: its name, avatar and address.
 
+use std::collections::BTreeMap;
+
 use ourspace_node::{
     api::NameQuery,
     foreign::{Network, PersonView},
@@ -33,8 +35,18 @@ pub(crate) struct Person {
     pub(crate) foreign: Option<PersonView>,
 }
 
+/// The short addresses of those on a page whose name does not identify them.
+#[derive(Debug, Default)]
+pub(crate) struct Labels(BTreeMap<Account, String>);
+
+impl Labels {
+    pub(crate) fn of(&self, account: &Account) -> &str {
+        self.0.get(account).map_or("", String::as_str)
+    }
+}
+
 impl Person {
-    /// What stands beside the name. An address does only for strangers and equal names.
+    /// What stands beside the name. An address does only to tell equal names apart.
     pub(crate) fn label(&self) -> &str {
         if self.is_familiar || self.name == self.short {
             ""
@@ -107,6 +119,24 @@ impl View<'_> {
             .map(|banner| banner.at_least(BANNER_WIDTH)))
     }
 
+    /// What stands beside each of these names, which may not be in stored profiles.
+    pub(crate) fn labels<'n>(
+        &self,
+        named: impl IntoIterator<Item = (Account, &'n str)>,
+    ) -> Result<Labels, ReadError> {
+        let named = Vec::from_iter(named);
+        let mut labels = Labels::default();
+        for &(account, name) in &named {
+            let is_shared = named
+                .iter()
+                .any(|other| other.0 != account && other.1 == name);
+            if name.is_empty() || is_shared || !self.snapshot.is_known_by_name(account, name)? {
+                labels.0.insert(account, account.short());
+            }
+        }
+        Ok(labels)
+    }
+
     /// Builds view models for several accounts, in the given order.
     pub(crate) fn people(
         &self,
@@ -129,6 +159,11 @@ impl View<'_> {
         let face = here
             .map(|here| here.at_least(AVATAR_WIDTH))
             .or_else(previewed);
+        let face = match face {
+            None if profile.written() == 0 => (self.snapshot.announced_avatar(account)?)
+                .map(|(_, written)| format!("/avatars/{account}/{written}")),
+            face => face,
+        };
         let person = self.without_avatar(account, profile)?;
         let name = if person.name == person.short {
             ""
@@ -138,11 +173,26 @@ impl View<'_> {
         let face = face.unwrap_or_else(|| crate::identicon::url(account, name));
         let is_familiar = !person.verified
             && person.web.is_none()
-            && !profile.display_name.value.is_empty()
+            && person.name != person.short
             && self.snapshot.is_known_by_name(account, &person.name)?;
         Ok(Person {
             face,
             is_familiar,
+            ..person
+        })
+    }
+
+    /// A person with a name that is not in their stored profile.
+    pub(crate) fn renamed(&self, person: Person, name: &str) -> Result<Person, ReadError> {
+        let has_placeholder = person.face.starts_with("/face/");
+        Ok(Person {
+            name: name.to_owned(),
+            is_familiar: !person.verified
+                && self.snapshot.is_known_by_name(person.account, name)?,
+            face: match has_placeholder {
+                true => crate::identicon::url(person.account, name),
+                false => person.face,
+            },
             ..person
         })
     }

@@ -16,7 +16,6 @@ use ourspace_node::{
     reading::read::ReadError,
     sync::{
         notices::Echo,
-        replication_status::UNDER_WAY,
         webfeeds::{CARD, CHAPTERS, Card, Chapter},
     },
 };
@@ -28,7 +27,7 @@ use ourspace_protocol::{
         model::{Item, ItemId, Kind, Target},
         text::push_escaped,
     },
-    time::{Millis, rfc3339},
+    time::rfc3339,
 };
 use ourspace_text::direction;
 
@@ -66,8 +65,8 @@ pub(crate) struct Post {
     /// The user wrote it.
     pub(crate) own: bool,
     pub(crate) bookmarked: bool,
-    /// No peer has received it yet.
-    pub(crate) waits: bool,
+    /// The message key that says what of the user's no other node has yet.
+    pub(crate) waits: Option<&'static str>,
     /// The name of its audience, if it is encrypted.
     pub(crate) audience: Option<String>,
     pub(crate) community: Option<Within>,
@@ -227,16 +226,16 @@ impl View<'_> {
         let about = about.zip(target(item));
         let about = about.map(|(how, target)| Ok::<_, ReadError>((how, self.named(target)?)));
         let echo = self.snapshot.reactions((account, item.id))?;
-        // Any reaction proves that a peer has received it.
-        let heard = echo.replies + echo.passed_on + echo.likes > 0;
         let community = self.within(account, item.id)?;
+        let mut controls = self.controls(account, item)?;
+        controls.shut_out = community.as_ref().and_then(|within| within.shut_out);
+        controls.may_reply &= controls.shut_out.is_none();
         Ok(Post {
             words: self.words,
             joint: Joint::None,
             id: item.id,
             author: self.person(account)?,
             body: self.brief(account, item, events::own_text(item))?,
-            controls: self.controls(account, item)?,
             answers: about.transpose()?,
             by: None,
             quoted,
@@ -251,7 +250,8 @@ impl View<'_> {
             }),
             copies: self.snapshot.copies(account, item.id)?,
             bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
-            waits: account == self.own && community.is_none() && !heard && self.waits(item.date),
+            waits: self.delivery_mark(account, item, &echo, &controls)?,
+            controls,
             community,
             audience: self.audience(account, item.id)?,
             awaits_relay: self.snapshot.awaits_relay(account, item.id)?,
@@ -272,19 +272,6 @@ impl View<'_> {
                 Audience::Friends => self.words.t("friends"),
                 Audience::Group(name) => name.unwrap_or_else(|| self.words.t("audience-some")),
             }))
-    }
-
-    /// Whether a post with this date is the first on the page that no peer has received. The browser app
-    /// marks every such post at once, because it sends nothing after it is closed.
-    fn waits(&self, date: Millis) -> bool {
-        if !crate::ON_DESKTOP {
-            return date > self.reached.get();
-        }
-        let waits = date > self.reached.get() && date.saturating_add(UNDER_WAY) < self.now;
-        if waits {
-            self.reached.set(Millis::MAX);
-        }
-        waits
     }
 
     /// The content of a post in a timeline: a card for an article, or else with this text.

@@ -5,7 +5,7 @@ use ourspace_e2ee::{
     post::PostId,
 };
 use ourspace_protocol::tox::Peer;
-use ourspace_store::{CommunityRow, Cursor, Hit, Private, Selection, StoreError, Timeline};
+use ourspace_store::{CommunityRow, Cursor, Hit, Private, StoreError, Timeline};
 
 use super::Result;
 use crate::{
@@ -21,8 +21,7 @@ use crate::{
 
 /// The fewest digits that name a community.
 const MIN_PREFIX: usize = 4;
-/// The most held items that are listed, and the most results of a search that are examined.
-const MAX_HELD: usize = 100;
+/// The most results of a search that are examined.
 const MAX_SEARCHED: usize = 5_000;
 
 impl Snapshot<'_> {
@@ -159,7 +158,7 @@ impl Snapshot<'_> {
         Ok(found)
     }
 
-    /// For a moderator: the items that wait for approval, oldest first.
+    /// For a moderator: the posts that wait for approval, oldest first, and one like or vote of each member without one.
     pub fn held_in_community(&self, id: Peer) -> Result<Vec<Hit>> {
         let row = self.membership(id)?.1;
         let private = self.reader.private()?;
@@ -173,12 +172,7 @@ impl Snapshot<'_> {
             }),
             _ => None,
         };
-        let all = private.community_entries(&row, &Selection::Held, MAX_HELD)?;
-        let all = items::decrypted(
-            private,
-            &row,
-            all.into_iter().map(|one| one.entry).collect(),
-        )?;
+        let all = items::decrypted(private, &row, items::held(private, &row)?)?;
         Ok(all.into_iter().filter_map(hit).collect())
     }
 

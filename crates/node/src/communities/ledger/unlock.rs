@@ -68,10 +68,11 @@ impl Ledger<'_, '_> {
                 let mut keys = one.entry.content.sealed.iter().flat_map(|one| &one.keys);
                 if self.is_locked(&one.entry) {
                     first_locked = first_locked.or(Some(after));
-                } else if let Some(post) = one.entry.post()
-                    && keys.any(|id| is_new(*id))
-                {
-                    self.refresh(post)?;
+                } else if keys.any(|id| is_new(*id)) {
+                    match one.entry.post() {
+                        Some(post) => self.refresh(post)?,
+                        None => self.note_author(&one.entry)?,
+                    }
                 }
                 after = one.position;
             }

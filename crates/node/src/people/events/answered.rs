@@ -2,7 +2,7 @@
 //!
 //! Changes arrive with the organizer's feed, which is followed internally until the event is over.
 
-use ourspace_e2ee::{post::PostId, request::Request};
+use ourspace_e2ee::{group::GroupId, post::PostId, request::Request};
 use ourspace_protocol::{
     account::Account,
     event::{Attendance, Event},
@@ -15,11 +15,11 @@ use ourspace_protocol::{
 use ourspace_store::{ContactState, Document, Private, PrivateNotice, Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::{CANCELED, CHANGED, EventError, is_deleted, stored};
+use super::{CANCELED, CHANGED, EventError, REMOVED, guests::guests_of, is_deleted, stored};
 use crate::{
     home::Home,
     people::friends::{requests, session},
-    sync::internal_follows,
+    sync::{internal_follows, notices::EventDetail},
 };
 
 /// An answer is sent again before mailboxes drop it.
@@ -43,6 +43,9 @@ struct Given {
 struct Seen {
     title: String,
     event: Event,
+    /// Whether a moderator has removed it, which also cancels it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_removed: bool,
 }
 
 impl Seen {
@@ -53,7 +56,24 @@ impl Seen {
                 counts: false,
                 ..event
             },
+            is_removed: false,
         }
+    }
+
+    fn changes_since(&self, old: &Self) -> Vec<EventDetail> {
+        let (new_event, old_event) = (&self.event, &old.event);
+        let all = [
+            (EventDetail::Restored, old_event.canceled),
+            (
+                EventDetail::Time,
+                (&new_event.start, &new_event.end) != (&old_event.start, &old_event.end),
+            ),
+            (EventDetail::Place, new_event.place != old_event.place),
+            (EventDetail::Title, self.title != old.title),
+        ];
+        all.into_iter()
+            .filter_map(|(detail, has_changed)| has_changed.then_some(detail))
+            .collect()
     }
 }
 
@@ -62,6 +82,9 @@ struct Sent {
     at: Millis,
     /// The organizer's devices that it was encrypted to. `None` if another of the user's devices has sent it.
     devices: Option<Vec<Account>>,
+    /// The one-time sender of the first notice with this answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    sender: Option<Account>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,6 +96,11 @@ pub(crate) struct AnsweredEvent {
     sent: Option<Sent>,
     /// Whether the organizer is followed only for this.
     has_follow: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    community: Option<GroupId>,
+    /// What its last edit has changed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) changed: Vec<EventDetail>,
 }
 
 fn id_of((organizer, event): PostId) -> [u8; 32] {
@@ -103,6 +131,39 @@ impl AnsweredEvent {
     /// The title, which outlasts a deletion.
     pub(crate) fn title(&self) -> Option<&str> {
         self.seen.as_ref().map(|seen| seen.title.as_str())
+    }
+
+    pub(crate) fn is_known_as_removed(&self) -> bool {
+        self.seen.as_ref().is_some_and(|seen| seen.is_removed)
+    }
+
+    /// The last known title and time of an event that is canceled, deleted or removed.
+    pub(crate) fn canceled(&self) -> Option<(&str, &Event)> {
+        let seen = self.seen.as_ref().filter(|seen| seen.event.canceled)?;
+        Some((&seen.title, &seen.event))
+    }
+
+    /// The date of the answer, if no mailbox has acknowledged it.
+    pub(crate) fn undelivered_since(
+        &self,
+        reader: &Reader<'_>,
+    ) -> Result<Option<Millis>, StoreError> {
+        let is_undelivered = match &self.sent {
+            Some(sent) => sent
+                .sender
+                .map_or(Ok(false), |one| reader.has_unsent_notice(one))?,
+            None => true,
+        };
+        Ok(is_undelivered.then_some(self.given.date))
+    }
+
+    /// Whether a moderator has removed the event, or banned its organizer and erased their posts.
+    fn is_removed(&self, private: Private<'_>) -> Result<bool, StoreError> {
+        let guests = self
+            .community
+            .map_or(Ok(None), |id| guests_of(private, id))?;
+        Ok(private.is_removed_by_moderator(self.post())?
+            || guests.is_some_and(|is_member| !is_member(self.organizer)))
     }
 
     fn over_at(&self) -> Millis {
@@ -142,13 +203,14 @@ impl AnsweredEvent {
     fn change(&self, reader: &Reader<'_>) -> Result<Option<Seen>, EventError> {
         let current = match stored(reader, self.organizer, self.event)? {
             Some((item, event)) => Some(Seen::new(&item, event)),
-            None if is_deleted(reader, self.organizer, self.event)? => {
-                self.seen.clone().map(|mut seen| {
-                    seen.event.canceled = true;
+            None => {
+                let is_removed = self.is_removed(reader.private()?)?;
+                let is_gone = is_removed || is_deleted(reader, self.organizer, self.event)?;
+                self.seen.clone().filter(|_| is_gone).map(|mut seen| {
+                    (seen.event.canceled, seen.is_removed) = (true, is_removed);
                     seen
                 })
             }
-            None => None,
         };
         Ok(current.filter(|current| self.seen.as_ref() != Some(current)))
     }
@@ -171,6 +233,8 @@ fn put(
         given,
         sent,
         has_follow: old.as_ref().is_some_and(|old| old.has_follow),
+        community: private.item(post)?.and_then(|row| row.community()),
+        changed: old.iter().flat_map(|old| old.changed.clone()).collect(),
         seen: seen.or(old.and_then(|old| old.seen)),
     })
 }
@@ -231,6 +295,7 @@ pub(crate) fn apply_shared(
     let sent = Sent {
         at: given.date.min(now),
         devices: None,
+        sender: None,
     };
     put(private, (organizer, id), given, None, Some(sent))
 }
@@ -261,10 +326,11 @@ pub(crate) fn send(home: &Home, now: Millis) -> Result<bool, EventError> {
                 answer: one.given.answer,
                 date: one.given.date,
             };
-            let (_, devices) = session.send_request(one.organizer, request)?;
+            let (sender, devices) = session.send_request(one.organizer, request)?;
             one.sent = Some(Sent {
                 at: now,
                 devices: Some(devices),
+                sender: one.sent.as_ref().map_or(Some(sender), |first| first.sender),
             });
             session.private.put_document(&one)?;
         }
@@ -295,11 +361,12 @@ fn note_change(
     current: Seen,
     now: Millis,
 ) -> Result<(), StoreError> {
-    let reason = if current.event.canceled {
-        CANCELED
-    } else {
-        CHANGED
+    let reason = match (current.is_removed, current.event.canceled) {
+        (true, _) => REMOVED,
+        (_, true) => CANCELED,
+        _ => CHANGED,
     };
+    one.changed = Vec::from_iter(one.seen.iter().flat_map(|old| current.changes_since(old)));
     let was_canceled =
         current.event.canceled && one.seen.as_ref().is_some_and(|seen| seen.event.canceled);
     if one.seen.replace(current).is_none() || was_canceled {

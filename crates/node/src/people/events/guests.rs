@@ -46,7 +46,7 @@ pub(crate) fn receive(
 }
 
 /// Tests whether an account may answer a community's events: it is not banned, and a member if that is private.
-fn guests_of(
+pub(super) fn guests_of(
     private: Private<'_>,
     id: GroupId,
 ) -> Result<Option<impl Fn(Account) -> bool + use<>>, StoreError> {

@@ -22,6 +22,9 @@ use crate::{
 /// The reasons of the notifications about events.
 pub(crate) const CHANGED: &str = "event_changed";
 pub(crate) const CANCELED: &str = "event_canceled";
+pub(crate) const REMOVED: &str = "event_removed";
+/// Those for the guests of an event.
+pub(crate) const FOR_GUESTS: [&str; 3] = [CHANGED, CANCELED, REMOVED];
 /// Those for each of [`ourspace_protocol::event::Attendance::ALL`].
 pub(crate) const ANSWERED: [&str; 3] = ["event_going", "event_maybe", "event_declined"];
 

@@ -106,7 +106,7 @@ impl From<FriendError> for PublishError {
     fn from(error: FriendError) -> Self {
         match error {
             FriendError::Publish(error) => error,
-            error => Self::refused(error.to_string()),
+            error => Self::Refused(Box::new(error)),
         }
     }
 }

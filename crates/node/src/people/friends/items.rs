@@ -64,6 +64,9 @@ pub(super) fn receive(
         if let Some(proof) = row.proof.as_ref().filter(|proof| !proof.name.is_empty()) {
             writer.tell_name(author, &proof.name, row.item.written())?;
         }
+        if let Some(avatar) = row.proof.as_ref().and_then(post::Proof::avatar) {
+            private.put_avatar(author, &avatar.0, row.item.written())?;
+        }
         if let Some((reason, about)) = reason(&row, own) {
             let reason = reason.name().to_owned();
             let date = row.item.date;

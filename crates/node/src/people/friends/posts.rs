@@ -28,12 +28,15 @@ use super::{
 };
 use crate::{
     home::Home,
+    people::avatar,
     publishing::{
         clearance::{Clearance, Heard},
         compose::{self, Draft, Edit, EditOptions, Posted, Relation},
         publish::{PublishError, Published, publish},
     },
 };
+use ourspace_protocol::feed::model::Stamped;
+use ourspace_store::PrivateItem;
 
 /// The readers of a new encrypted item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,26 +155,7 @@ pub(crate) fn edit(
         let own = session.own;
         let old = private.item((own, id))?.ok_or(FriendError::Unavailable)?;
         if let Some(new) = compose::edited(&old.item, edit, options, now)? {
-            let files = private
-                .files((own, id))?
-                .into_iter()
-                .filter(|file| file.feed == own);
-            let files = files.map(|file| {
-                (
-                    file.path,
-                    FileKey {
-                        cid: file.cid,
-                        key: file.cipher.key,
-                    },
-                )
-            });
-            seal(
-                session,
-                new,
-                files.collect(),
-                Readers::Thread(old.root),
-                clearance,
-            )?;
+            seal_version(session, new, old.root, clearance)?;
         }
         Ok(id)
     })?;
@@ -191,6 +175,85 @@ fn finish(
         id,
         published: published.map_or_else(unchanged, Ok)?,
     })
+}
+
+/// Encrypts a new version of one of the user's items, with the files that it has.
+fn seal_version(
+    session: &mut Session<'_>,
+    item: Item,
+    root: PostId,
+    clearance: Clearance,
+) -> Result<(), FriendError> {
+    let own = session.own;
+    let files = session.private.files((own, item.id))?.into_iter();
+    let files = files.filter(|file| file.feed == own).map(|file| {
+        let key = FileKey {
+            cid: file.cid,
+            key: file.cipher.key,
+        };
+        (file.path, key)
+    });
+    seal(
+        session,
+        item,
+        files.collect(),
+        Readers::Thread(root),
+        clearance,
+    )
+}
+
+/// The user's last reply or like in each friend's threads, if it has an earlier name or image of theirs.
+pub(super) fn with_old_profile(
+    private: Private<'_>,
+    own: Account,
+    name: &Stamped<String>,
+) -> Result<Vec<PrivateItem>, FriendError> {
+    let avatar = private.avatar(own)?;
+    // Dates decide, since two devices need not make the same bytes of one image.
+    let is_old = |item: &Item, proof: &Proof| {
+        let lacks_avatar = proof.avatar().is_none() && item.written.is_none();
+        proof.name != name.value && name.written > item.written()
+            || avatar
+                .as_ref()
+                .is_some_and(|(_, written)| *written > item.written() || lacks_avatar)
+    };
+    let mut all = private.last_proven_items(own)?;
+    all.retain(|row| {
+        row.proof
+            .as_ref()
+            .is_some_and(|proof| is_old(&row.item, proof))
+    });
+    if !all.is_empty() {
+        let roster = Roster::load(private, own)?;
+        all.retain(
+            |PrivateItem {
+                 root: (friend, _), ..
+             }| {
+                roster.reads(*friend, AudienceId::direct(*friend))
+                    && !roster.is_unconfirmed(*friend)
+            },
+        );
+    }
+    Ok(all)
+}
+
+/// Signs those again, so that the friends' audiences see the user as they are now. True if there were any.
+pub(super) fn renew_proofs(
+    home: &Home,
+    now: Millis,
+    clearance: Clearance,
+) -> Result<bool, FriendError> {
+    let renewed = session::run(home, now, None, |session| {
+        let name = session.writer.feed(session.own)?.profile()?.display_name;
+        for PrivateItem { mut item, root, .. } in
+            with_old_profile(session.private, session.own, &name)?
+        {
+            item.written = Some(compose::after(item.written(), now));
+            seal_version(session, item, root, clearance)?;
+        }
+        Ok(())
+    })?;
+    Ok(renewed.1.is_some())
 }
 
 /// Encrypts an item of the user's, and adds it to the change.
@@ -232,7 +295,9 @@ fn seal(
             let name = session.writer.feed(own)?.profile()?.display_name.value;
             let grant = session.identity.grant.get();
             let device = &session.identity.device;
-            post.proof = Some(Proof::sign(&post.item, name, grant, device)?);
+            let has_room = post.size() < MAX_PLAINTEXT / 2;
+            let avatar = avatar::own(private, own)?.filter(|_| has_room);
+            post.proof = Some(Proof::sign(&post.item, name, avatar, grant, device)?);
             (To::Friend(friend), None)
         }
     };

@@ -8,11 +8,11 @@ use ourspace_e2ee::{
     file::FileKey,
     post::{self, FileKeys, MAX_PLAINTEXT, Post},
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{feed::state::FeedState as _, time::Millis};
 use ourspace_store::{PrivateFile, PrivateItem, Reader, Stage, StoreError};
 
 use super::{
-    FriendError, items,
+    FriendError, items, posts,
     roster::Roster,
     session::{self, Session},
     share::{self, To},
@@ -33,7 +33,8 @@ pub(crate) fn publish_due(
 ) -> Result<bool, FriendError> {
     clearance.require(Heard::Removals)?;
     let due = home.store().read()?.private()?.relays_due()?;
-    let mut published = false;
+    let mut published =
+        has_old_proofs(home)? && posts::renew_proofs(home, signing_time(), clearance)?;
     for row in due {
         let reader = home.store().read()?;
         if !has_news(&reader, &row)? {
@@ -156,7 +157,15 @@ pub(crate) fn is_due(home: &Home) -> Result<bool, FriendError> {
             return Ok(true);
         }
     }
-    Ok(false)
+    drop(reader);
+    has_old_proofs(home)
+}
+
+/// Whether the user's own replies have to be signed again, with a new name or image.
+fn has_old_proofs(home: &Home) -> Result<bool, FriendError> {
+    let (own, reader) = (home.account()?, home.store().read()?);
+    let name = reader.feed(own)?.profile()?.display_name;
+    Ok(!posts::with_old_profile(reader.private()?, own, &name)?.is_empty())
 }
 
 /// Whether a confirmed friend's item has a version or a file that its relay lacks.

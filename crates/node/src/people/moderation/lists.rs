@@ -14,6 +14,9 @@ pub const LIST_MEMBERS: usize = 100;
 /// The most characters of a list's name.
 pub const LIST_NAME_CHARS: usize = 40;
 
+/// Why a list was not renamed.
+pub const LIST_NOT_RENAMED: &str = "the list must exist, and its new name needs 1 to 40 characters and must differ from the others";
+
 /// The members of each list, by its name.
 pub type Lists = BTreeMap<String, BTreeSet<Account>>;
 

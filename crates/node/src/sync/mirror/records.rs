@@ -221,6 +221,23 @@ fn is_refused(tree: &Tree) -> bool {
     tree.state == TreeState::Refused
 }
 
+/// The heads whose content is stored. One that another head has merged counts once no head is missing.
+pub(crate) fn stored_heads(
+    reader: &Reader<'_>,
+    account: Account,
+) -> Result<Vec<Verified<SignedRecord>>, StoreError> {
+    let heads = reader.heads(account)?;
+    let mut trees = reader.trees(account)?;
+    trees.retain(|tree| !is_refused(tree));
+    let missing = missing(&heads, reader.root(account)?.map(|root| root.cid), &trees);
+    let mut stored = match missing.is_empty() {
+        true => Vec::from_iter(heads.iter()),
+        false => heads.frontier(),
+    };
+    stored.retain(|head| !missing.contains(head));
+    Ok(stored.into_iter().cloned().collect())
+}
+
 fn missing(heads: &Heads, root: Option<Cid>, trees: &[Tree]) -> Vec<Verified<SignedRecord>> {
     let known = |head: &Verified<SignedRecord>| {
         let cid = head.record().root;

@@ -12,8 +12,10 @@ use std::{
 use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
+    record::SignedRecord,
     seams::{Push, Resolver, Transport, Web},
     time::Millis,
+    verify::Verified,
 };
 use tokio::sync::broadcast;
 
@@ -56,6 +58,8 @@ impl std::fmt::Debug for Adapters {
 pub enum Input {
     /// A followed account's announcement, verified but not yet applied.
     News(Arc<Announcement>),
+    /// A peer has the tree of this record of the user's.
+    Acknowledged(Box<Verified<SignedRecord>>),
     /// A command modified the data directory.
     Changed,
     /// Recheck all feeds, because space was freed or a restriction was lifted.

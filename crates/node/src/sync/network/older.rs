@@ -14,7 +14,8 @@ use ourspace_protocol::{
 use ourspace_store::StoreError;
 use tokio::time::{Instant, timeout_at};
 
-use crate::home::Home;
+use super::adapters::Adapters;
+use crate::{HomeError, home::Home, sync::mirror};
 
 /// The name of the resolver that queries mirrors.
 const SWARM: &str = "swarm";
@@ -22,12 +23,18 @@ const SWARM: &str = "swarm";
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARD: usize = 64;
 
+/// Tells peers which versions of a feed are stored: the heads for its author, and an older one for followers.
+pub(super) async fn announce(parts: &Adapters, account: Account) -> Result<(), HomeError> {
+    let older = here(&parts.home, account)?;
+    let stored = mirror::stored_heads(&parts.home.store().read()?, account)?;
+    parts.push.offer_older(account, older).await;
+    parts.push.acknowledge(account, stored).await;
+    Ok(())
+}
+
 /// Returns the stored tree's record, if a newer record supersedes it without revoking it. Or else that of
 /// a version that the author has lost, or that a revocation has dropped.
-pub(super) fn here(
-    home: &Home,
-    account: Account,
-) -> Result<Option<Verified<SignedRecord>>, StoreError> {
+fn here(home: &Home, account: Account) -> Result<Option<Verified<SignedRecord>>, StoreError> {
     let reader = home.store().read()?;
     let heads = reader.heads(account)?;
     let lost = reader.lost_version(account)?.map(|one| one.record);

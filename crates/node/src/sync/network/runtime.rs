@@ -169,11 +169,7 @@ impl Runtime {
         }
         self.apply_deferred().await;
         self.sync_after_restore().await;
-        watcher.wake_at(
-            replication_status::deadline(&self.parts.home, self.now()),
-            self.now(),
-        );
-        self.update_replication().await;
+        self.update_replication(None).await;
         let polled = self.rounds.start_due(&self.parts, watcher, self.now());
         self.resume_quiet(polled);
     }
@@ -196,6 +192,7 @@ impl Runtime {
         while let Some(input) = next {
             match input {
                 Input::News(one) => batch.push(one),
+                Input::Acknowledged(record) => self.update_replication(Some(*record)).await,
                 Input::Changed => changed = true,
                 Input::Again => {
                     changed = true;
@@ -331,12 +328,11 @@ impl Runtime {
     }
 
     /// Records whether a peer has the user's newest posts.
-    async fn update_replication(&mut self) {
+    async fn update_replication(&mut self, acknowledged: Option<Verified<SignedRecord>>) {
         let home = Arc::clone(&self.parts.home);
         let mirrors = Arc::clone(&self.parts.mirrors);
-        let now = self.now();
-        let update_replication = move || replication_status::look(&home, &*mirrors, now);
-        match spawn_blocking(update_replication).await {
+        let update = move || replication_status::update(&home, &*mirrors, acknowledged.as_ref());
+        match spawn_blocking(update).await {
             Ok(Ok(true)) => self.events.tell(NodeEvent::Feed(self.own)),
             Ok(Err(error)) => {
                 tracing::warn!(%error, "could not update which peers have your newest posts")
@@ -488,9 +484,6 @@ impl Runtime {
         if done.missing {
             self.events.tell(NodeEvent::Waiting(done.account));
         }
-        match older::here(&self.parts.home, done.account) {
-            Ok(record) => self.parts.push.offer_older(done.account, record).await,
-            Err(error) => tracing::warn!(%error, "could not offer an older version of a feed"),
-        }
+        has_failed(older::announce(&self.parts, done.account).await);
     }
 }

@@ -23,5 +23,5 @@ pub use thread::{
     Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
 };
 pub(crate) use thread::{filtered_thread, in_order, is_truncated};
-pub use view::{NotificationView, count_unread, mark_read, notifications};
+pub use view::{EventDetail, NotificationView, count_unread, mark_read, notifications};
 pub(crate) use view::{READ, filtered, filtered_unread};

@@ -23,6 +23,20 @@ use ourspace_protocol::carrier::REQUEST;
 /// The setting that holds the time up to which notifications are read.
 pub(crate) const READ: &str = "notices.read";
 
+/// What an edit has changed about an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, serde::Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum EventDetail {
+    /// It is no longer canceled.
+    Restored,
+    /// Its start or its end.
+    Time,
+    /// Where it is.
+    Place,
+    /// Its title.
+    Title,
+}
+
 /// A notification for the user's account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NotificationView {
@@ -32,7 +46,7 @@ pub struct NotificationView {
         "follow", "contact", "friend_request", "payment", "friend_accept", "moved", "move_conflict",
         "recovered", "new_device", "friend_device", "friends_restored", "vault_on", "guardian",
         "guardian_release", "event_going", "event_maybe", "event_declined", "event_changed",
-        "event_canceled", "community_post"]))]
+        "event_canceled", "event_removed", "community_post"]))]
     pub reason: &'static str,
     /// The account that caused it.
     pub account: Account,
@@ -51,6 +65,9 @@ pub struct NotificationView {
     /// Your item that the notification is about, or an event that you have answered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub about: Option<Target>,
+    /// For `event_changed`: what is different.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changed: Vec<EventDetail>,
     /// Their item; a follow has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
@@ -179,6 +196,7 @@ fn views(
             unread: kept.came > read,
             cursor: cursor(&kept).to_string(),
             about: about.map(|id| Target::Item(own, id)),
+            changed: Vec::new(),
             item: item.map(|item| ItemView::new(account, &item)),
         });
     }

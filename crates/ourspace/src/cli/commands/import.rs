@@ -5,7 +5,7 @@ use std::{fs, io, path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_node::{
     api::{Imported, ReviewedImport},
-    publishing::import::{self, Action, Choices, Entry, Options, Part, Progress, Source},
+    publishing::import::{Action, Choices, Entry, Options, Part, Progress, Source},
 };
 
 use super::Outcome;
@@ -45,8 +45,8 @@ pub(crate) struct Arguments {
     #[arg(long)]
     dry_run: bool,
     /// Skip posts published before this date
-    #[arg(long, value_name = "DATE")]
-    since: Option<String>,
+    #[arg(long, value_name = "DATE", value_parser = crate::cli::parse::date)]
+    since: Option<u64>,
     /// Also import the profile's name, bio, images and links
     #[arg(long)]
     profile: bool,
@@ -74,17 +74,9 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let since = match &arguments.since {
-        Some(text) => Some(import::parse_date(text).ok_or_else(|| {
-            Failure::usage(format!(
-                "--since {text:?} is not a date: expected 2020-01-31 or 2020-01-31T12:00:00Z"
-            ))
-        })?),
-        None => None,
-    };
     let options = Options {
         dry_run: arguments.dry_run,
-        since,
+        since: arguments.since,
         profile: arguments.profile,
     };
     let can_ask =

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::api::Notification;
+use ourspace_node::sync::notices::EventDetail;
 
 use ourspace_protocol::feed::model::Target;
 
@@ -113,7 +114,19 @@ fn text(
         "event_going" => "is going to your event",
         "event_maybe" => "may go to your event",
         "event_declined" => "can't go to your event",
-        "event_changed" => "changed an event that you have answered",
+        "event_changed" => match one.changed[..] {
+            [EventDetail::Restored, ..] => "restored an event that you have answered",
+            [EventDetail::Time, EventDetail::Place, ..] => {
+                "changed the time and place of an event that you have answered"
+            }
+            [EventDetail::Time, ..] => "changed the time of an event that you have answered",
+            [EventDetail::Place, ..] => "changed the place of an event that you have answered",
+            [EventDetail::Title, ..] => "renamed an event that you have answered",
+            [] => "changed an event that you have answered",
+        },
+        "event_removed" => {
+            "organized an event that you have answered, and a moderator has removed it"
+        }
         "event_canceled" => "canceled an event that you have answered",
         "friend_device" => "added a device",
         "vault_on" => {

@@ -16,6 +16,7 @@ use crate::{
     cli::{context::Context, parse, person::Person},
     failure::Failure,
 };
+use ourspace_node::api::LIST_NOT_RENAMED;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -68,6 +69,9 @@ pub(crate) struct ListArguments {
     /// Remove this account (repeatable)
     #[arg(long, value_name = "WHO", value_parser = parse::who, requires = "name")]
     remove: Vec<Person>,
+    /// Give the list another name
+    #[arg(long, value_name = "NEW", requires = "name", conflicts_with_all = ["add", "remove", "delete"])]
+    rename: Option<String>,
     /// Delete the list
     #[arg(long, requires = "name", conflicts_with = "add")]
     delete: bool,
@@ -137,7 +141,11 @@ fn lists(arguments: &ListArguments, context: &Context) -> Result<(), Failure> {
     let node = context.read_only_node()?;
     let added = accounts(&arguments.add)?;
     let removed = accounts(&arguments.remove)?;
-    if let Some(name) = arguments.name.as_deref().map(str::trim) {
+    if let Some((old, new)) = arguments.name.as_ref().zip(arguments.rename.as_ref()) {
+        if !context.node()?.moderation().rename_list(old, new)? {
+            return Err(Failure::refused(LIST_NOT_RENAMED));
+        }
+    } else if let Some(name) = arguments.name.as_deref().map(str::trim) {
         match node.snapshot()?.list_timeline(
             name,
             arguments.paging.cursor(&node)?,

@@ -213,3 +213,59 @@ impl Gossip {
         out
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use ourspace_protocol::{
+        heads::Heads,
+        host::pass,
+        machine::{rng::Rng, rows::Room},
+        message::proof::Proof,
+        record::Record,
+        verify::KnownGrants,
+    };
+    use ourspace_testkit::signing::{NOW, TestKey, grant, record, sign_grant, sign_record};
+
+    use super::*;
+
+    #[test]
+    fn a_device_of_an_earlier_epoch_gets_the_records_although_it_asks_before_its_pass_arrives() {
+        let [wallet, device] = ["wallet", "device"].map(TestKey::named);
+        let account = wallet.address();
+        let current = sign_record(
+            Record {
+                epoch: 1,
+                ..record(&wallet)
+            },
+            None,
+            &wallet,
+        )
+        .to_bytes();
+        let context = Context {
+            now: NOW,
+            highest_epoch: 0,
+        };
+        let mut heads = Heads::new();
+        heads.insert(verify(&current, context, &mut KnownGrants::new()).unwrap());
+        let [node, peer] = [(); 2].map(|()| PeerId::random());
+        let mut friend = Gossip::new(node, Rng::new(1));
+        friend.access.guarded.insert(account);
+        friend.join(account, heads, NOW);
+        friend.opened(peer, NOW);
+        let rows = RowStore::new(node, Room::default(), None, Arc::new(|| NOW));
+        let mut gets_record = |frame: Vec<u8>| {
+            let has_record = |action: &Action| matches!(action, Action::Send(_, frame) if frame.windows(current.len()).any(|part| part == current));
+            friend
+                .frame(peer, &frame, &rows, NOW)
+                .iter()
+                .any(has_record)
+        };
+        let accounts = vec![(account, Short([0; 8]))];
+        assert!(!gets_record(Message::Ask { id: 1, accounts }.to_bytes()));
+        let grant = sign_grant(grant(&wallet, &device), &wallet);
+        let pass = pass::sign(&grant, &peer.to_string(), |digest| device.sign(digest));
+        assert!(gets_record(
+            Proof::new(pass, &[], &peer.to_bytes(), &node.to_bytes()).to_bytes()
+        ));
+    }
+}

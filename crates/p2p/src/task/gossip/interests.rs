@@ -261,6 +261,7 @@ impl Gossip {
         self.unannounced.accounts.remove(&account);
         self.unannounced.partial.remove(&topic);
         self.older.remove(&account);
+        self.acks.stored.remove(&account);
         self.unlisted.remove(&account);
         self.watched.remove(&topic);
         let mut out = self.input(Input::Leave(account), now);

@@ -110,9 +110,10 @@ impl Gossip {
         if hint.is_forwarded {
             return Vec::from_iter(account.copied().map(Action::Returned));
         }
+        let is_repeated = self.returns.heard.insert(from, hint.topic).is_some();
         // A follower passes on the author's announcements themselves.
-        if self.returns.heard.insert(from, hint.topic).is_some() || account.is_some() {
-            return Vec::new();
+        if is_repeated || account.is_some() {
+            return Vec::from_iter(account.and_then(|account| self.ack(from, *account)));
         }
         // A restricted feed must look like one that this node does not have.
         let mut followers = self.push.subscribers(hint.topic);
