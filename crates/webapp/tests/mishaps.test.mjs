@@ -172,3 +172,15 @@ test("a photo or a backup that the mirror has altered is refused", async (t) => 
   await next.press("Continue");
   await next.sees("not what your device signed");
 });
+
+test("an operator reads that the mirror is unreachable", async (t) => {
+  const { mirror } = await club(t);
+  const bea = new Phone(t);
+  await bea.open((await mirror.run("host", "operator")).url);
+  await bea.page.fill("[name=name]", "Bea");
+  await bea.page.getByRole("button", { name: "Become the operator" }).click();
+  await bea.sees("Create a group for your club");
+  await mirror.stop();
+  await bea.go("/operator");
+  await bea.sees("Can't reach the mirror. Check your connection");
+});

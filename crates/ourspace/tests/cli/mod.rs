@@ -6,4 +6,5 @@ mod peers_manual_slow;
 mod read;
 mod refused;
 mod texts;
+mod typed;
 mod write;

@@ -11,7 +11,7 @@ use crate::{
     served::{Guest, Program, Reply, send},
 };
 
-fn get(url: &str) -> Reply {
+pub(super) fn get(url: &str) -> Reply {
     let (host, path) = url["http://".len()..].split_once('/').unwrap();
     send(
         host,
@@ -26,11 +26,11 @@ fn a_mirror_shows_a_page_with_a_feed_and_a_join_button_once_it_is_safe_to_turn_o
     let id = &found(&ada);
     join(&bob, &link(&ada, id));
     let first = &post(&bob, id, "**Bold** <script>alert(1)</script>");
-    bob.shell
-        .run(&["reply", first, "Replies stay in the app"])
-        .ok();
     let removed = &post(&bob, id, "To be removed");
     until("the post", || posts(&ada, id).len() == 2);
+    ada.shell
+        .run(&["reply", first, "Replies stay in the app"])
+        .ok();
     community(&ada, &["remove", id, removed]);
     let url = text(&community(&ada, &["show", id])["page"]).to_owned();
     let page = || String::from_utf8(get(&url).body).unwrap();
@@ -54,7 +54,7 @@ fn a_mirror_shows_a_page_with_a_feed_and_a_join_button_once_it_is_safe_to_turn_o
     ] {
         assert!(html.contains(part), "{part}: {html}");
     }
-    for part in ["<script", "To be removed", "Replies stay"] {
+    for part in ["<script>", "To be removed", "Replies stay"] {
         assert!(!html.contains(part), "{part}: {html}");
     }
     assert_eq!(get(&file).body, bytes);

@@ -14,6 +14,7 @@ use crate::{
         private,
         public::{go_offline, join, link, post, show},
     },
+    invitations::links,
     mirrors::hosting::{close_laptop, mirror, user_of},
     nodes::until,
     owner::{node, reads},
@@ -100,6 +101,20 @@ fn the_mirror_alerts_while_the_laptop_is_closed() {
     close_laptop(&mut ann);
     bob.follow(&ann.account, &mirror);
     until("the post", || reads(&bob, &ann.account, "good night"));
+    topic.gets_an_alert(200);
+}
+
+#[test]
+fn the_mirror_alerts_a_guest_whose_app_is_closed() {
+    let (topic, url) = Topic::new();
+    let mirror = mirror();
+    let ada = links::member_of(&mirror, "Ada");
+    let mut guest = links::person("Bea");
+    links::open(&guest, "accept", &links::create(&ada, &[])["url"]);
+    crate::observed::reaches(&ada, &guest, "friends");
+    guest.shell.run(&["phone", "alerts", "on", &url]).ok();
+    close_laptop(&mut guest);
+    send(&ada, &guest.account, "Are you coming?");
     topic.gets_an_alert(200);
 }
 

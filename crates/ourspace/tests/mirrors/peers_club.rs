@@ -7,7 +7,8 @@ use serde_json::json;
 use super::{
     club::{certified, club, curl, free_port},
     operator::operator_link,
-    peers_https::{between, pebble},
+    peers_certificates::pebble,
+    peers_https::between,
     peers_https_app::{resolver, with_bundle},
 };
 use crate::{
@@ -119,7 +120,10 @@ mod slow {
         ada.shell.run(&["host", "page", "--ask-to-join", "on"]).ok();
         assert!(get("/").contains("Ask to join") && ask("name=+").starts_with("HTTP/1.1 422"));
         let form = "name=%3Cb%3EBea%1B%5B2J&message=%3Cscript%3Ealto";
-        let pages = [(); 5].map(|()| between(&ask(form), "location: ", '\r').to_owned());
+        let submit =
+            |once| between(&ask(&format!("{form}&once={once}")), "location: ", '\r').to_owned();
+        let pages = [0, 1, 2, 3, 4].map(submit);
+        assert!(get("/ask").contains("name=\"once\"") && submit(0) == pages[0]);
         assert!(ask(form).starts_with("HTTP/1.1 429") && get("/").starts_with("HTTP/1.1 200"));
         assert!(get(&pages[0]).contains("has been sent"));
         let app = Guest::enter(&ada.app);

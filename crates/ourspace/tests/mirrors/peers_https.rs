@@ -1,4 +1,4 @@
-//! A mirror's HTTPS server, with curl, Pebble, Caddy and browsers.
+//! A mirror's HTTPS server, with curl, Caddy and browsers.
 
 use std::{
     fs,
@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     chain::text,
+    communities::public::{community, found, join, post},
     messages::{chats::refuses, direct::without_tox, files::photo},
     nodes::{Node, until, within},
     owner::{node, reads},
@@ -32,7 +33,7 @@ pub(crate) fn between<'t>(text: &'t str, start: &str, end: char) -> &'t str {
         .unwrap()
 }
 
-fn https(mirror: &Node) -> Value {
+pub(super) fn https(mirror: &Node) -> Value {
     mirror.shell.json(&["host"])["mirror"]["https"].clone()
 }
 
@@ -236,96 +237,64 @@ fn wrong_options_fail_the_start() {
     );
 }
 
-/// Starts Pebble on `port`. It validates names at `validation_port`, and its certificates last 15 seconds.
-pub(crate) fn pebble(shell: &Shell, port: u16, validation_port: u16, flags: &[&str]) -> Server {
-    let management = free_port();
-    let config = json!({ "pebble": {
-        "listenAddress": format!("127.0.0.1:{port}"),
-        "managementListenAddress": format!("127.0.0.1:{management}"),
-        "certificate": "cert.pem",
-        "privateKey": "key.pem",
-        "tlsPort": validation_port,
-        "certificateValidityPeriod": 15,
-    }});
-    fs::write(shell.folder().join("pebble.json"), config.to_string()).unwrap();
-    let mut command = Command::new("pebble");
-    command
-        .current_dir(shell.folder())
-        .args(["-strict", "-config", "pebble.json"])
-        .args(flags)
-        .envs([("PEBBLE_VA_NOSLEEP", "1"), ("PEBBLE_WFE_NONCEREJECT", "0")]);
-    let server = Server(command.spawn().unwrap());
-    let root = || curl(shell, &[&format!("https://localhost:{management}/roots/0")]);
-    until("Pebble", || !root().is_empty());
-    fs::write(shell.folder().join("root.pem"), root()).unwrap();
-    server
+#[test]
+fn the_app_shows_the_address_of_a_website_on_a_mirror() {
+    let club = club();
+    let (ada, site) = member(&club, "Ada");
+    let app = Guest::enter(&ada.app);
+    for path in ["/website", &format!("/at/{}", ada.account)] {
+        until(path, || {
+            app.page(path).contains(&format!("href=\"{site}\""))
+        });
+    }
 }
 
-fn acme_mirror(port: u16) -> Node {
+#[test]
+fn a_visitor_joins_from_a_communitys_page_on_the_mirrors_name() {
+    let club = club();
+    let (ada, _) = member(&club, "Ada");
+    let id = &found(&ada);
+    let page = community(&ada, &["edit", id, "--join-button", "true"])["page"].take();
+    let get = || curl(&club.shell, &[text(&page)]);
+    until("the button", || get().contains("/join#"));
+    let link = between(&get(), "class=\"button\" href=\"", '"').to_owned();
+    assert!(
+        link.starts_with("https://localhost:")
+            && curl(&club.shell, &[&link]).starts_with("HTTP/1.1 200")
+    );
+    let mut shell = Shell::new();
+    shell.env.clone_from(&club.shell.env);
+    let bea = without_tox(shell);
+    join(&bea, &json!(link.replace("https:", "http:")));
+    post(&bea, id, "From the web");
+    until("her post", || get().contains("From the web"));
+}
+
+#[test]
+fn doctor_recognizes_cloudflares_proxy() {
+    let [inner, outer] = [(); 2].map(|()| free_port());
     let mut shell = certified("localhost");
     shell.run_options = options(&format!(
-        "--domain localhost --https-port 0 --acme-url https://localhost:{port}/dir"
+        "--domain localhost --https-port {outer} --proxy-port {inner}"
     ));
-    mirror_with(shell)
+    let mirror = mirror_with(shell);
+    let _proxy = caddy(&mirror, outer, "header Server cloudflare\nrespond 525");
+    until("the advice", || {
+        finding(&mirror.shell, "name").1.contains("DNS only")
+    });
 }
 
-#[test]
-fn pebble_issues_and_renews_a_certificate_that_outlasts_a_restart() {
-    let port = free_port();
-    let mut mirror = acme_mirror(port);
-    until("the failure", || {
-        finding(&mirror.shell, "certificate")
-            .1
-            .contains("could not reach the certificate authority")
-    });
-    let origin = text(&https(&mirror)["origin"]).to_owned();
-    let authority = pebble(
-        &mirror.shell,
-        port,
-        origin.rsplit(':').next().unwrap().parse().unwrap(),
-        &[],
+/// Runs Caddy on a port, with the mirror's certificate and these directives.
+fn caddy(mirror: &Node, port: u16, directives: &str) -> Server {
+    let folder = mirror.shell.folder();
+    let site = format!(
+        "https://localhost:{port} {{\nbind 127.0.0.1\ntls cert.pem key.pem\n{directives}\n}}\n"
     );
-    let is_trusted =
-        || curl(&mirror.shell, &["--cacert", "root.pem", &origin]).starts_with("HTTP/1.1 200");
-    until("the certificate", is_trusted);
-    let first: jiff::Timestamp = text(&https(&mirror)["expires"]).parse().unwrap();
-    until("its renewal", || {
-        jiff::Timestamp::now() > first + Duration::from_secs(1) && is_trusted()
-    });
-    drop(authority);
-    mirror.kill();
-    mirror.start();
-    assert!(
-        text(&https(&mirror)["expires"])
-            .parse::<jiff::Timestamp>()
-            .unwrap()
-            > first
-    );
-}
-
-#[test]
-fn a_rate_limiting_authority_is_reported_and_users_are_still_served() {
-    let port = free_port();
-    let mirror = acme_mirror(port);
-    let script = r#"
-        const [key, cert] = ['key.pem', 'cert.pem'].map((name) => fs.readFileSync(name))
-        https.createServer({ key, cert }, ({ method, headers }, response) => {
-          const url = `https://${headers.host}/`
-          const body = method === 'POST' ? { type: 'urn:ietf:params:acme:error:rateLimited', detail: `${'too many '.repeat(60)}https://example.org/unpause` } : { newNonce: url, newAccount: url, newOrder: url }
-          response.writeHead(body.type ? 429 : 200, { 'Replay-Nonce': 'AAAA', ...(body.type && { 'Retry-After': 3600 }) }).end(JSON.stringify(body))
-        }).listen(process.argv[1], '127.0.0.1')"#;
-    let _authority = Server(
-        Command::new("node")
-            .args(["-e", script, &port.to_string()])
-            .current_dir(mirror.shell.folder())
-            .spawn()
-            .unwrap(),
-    );
-    until("the limit", || {
-        let message = finding(&mirror.shell, "certificate").1;
-        message.contains("rate limit was reached") && message.contains("example.org/unpause")
-    });
-    close_laptop(&mut super::hosting::user_of(&mirror));
+    let options = "{\nadmin off\nauto_https off\nservers {\nprotocols h1 h2\n}\n}\n";
+    fs::write(folder.join("Caddyfile"), [options, &site].concat()).unwrap();
+    let mut command = Command::new("caddy");
+    command.arg("run").current_dir(folder).env("HOME", folder);
+    Server(command.stderr(Stdio::null()).spawn().unwrap())
 }
 
 #[test]
@@ -337,24 +306,7 @@ fn pages_and_websockets_pass_through_caddy() {
     ));
     let mirror = mirror_with(shell);
     assert!(finding(&mirror.shell, "port").1.contains("does not answer"));
-    let folder = mirror.shell.folder();
-    let site = format!(
-        "https://localhost:{outer} {{\nbind 127.0.0.1\ntls cert.pem key.pem\nreverse_proxy 127.0.0.1:{inner}\n}}\n"
-    );
-    fs::write(
-        folder.join("Caddyfile"),
-        format!("{{\nadmin off\nauto_https off\nservers {{\nprotocols h1 h2\n}}\n}}\n{site}"),
-    )
-    .unwrap();
-    let _caddy = Server(
-        Command::new("caddy")
-            .arg("run")
-            .current_dir(folder)
-            .env("HOME", folder)
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap(),
-    );
+    let _caddy = caddy(&mirror, outer, &format!("reverse_proxy 127.0.0.1:{inner}"));
     until("Caddy", || finding(&mirror.shell, "name").0);
 
     let mut shell = Shell::new();
@@ -408,56 +360,6 @@ mod slow {
             ada.shell.json(&["host"])["hosts"].as_array().unwrap().len(),
             1
         );
-    }
-
-    #[test]
-    fn a_replaced_certificate_is_served_without_a_restart() {
-        let club = club();
-        let renewed = certified("localhost");
-        let origin = https(&club)["origin"].clone();
-        let is_served = || curl(&renewed, &[text(&origin)]).contains(" 200 ");
-        assert!(!is_served());
-        for file in ["cert.pem", "key.pem"] {
-            fs::copy(renewed.folder().join(file), club.shell.folder().join(file)).unwrap();
-        }
-        within(Duration::from_secs(90), "the new certificate", is_served);
-    }
-
-    #[test]
-    fn a_name_that_leads_elsewhere_is_reported() {
-        let port = free_port();
-        let mirror = acme_mirror(port);
-        let _authority = pebble(&mirror.shell, port, port, &[]);
-        until("the refusal", || {
-            finding(&mirror.shell, "certificate")
-                .1
-                .contains("Check that the name points to this computer")
-        });
-    }
-
-    #[test]
-    fn a_certificate_is_renewed_early_when_its_authority_says_so() {
-        let script = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/tests/peers/impatient-authority.mjs"
-        );
-        let port = free_port();
-        let mut mirror = acme_mirror(port);
-        let _authority = Server(
-            Command::new("node")
-                .args([script, &port.to_string()])
-                .current_dir(mirror.shell.folder())
-                .spawn()
-                .unwrap(),
-        );
-        until("the certificate", || https(&mirror)["expires"].is_string());
-        let first = https(&mirror)["expires"].clone();
-        mirror.kill();
-        mirror.start();
-        until("its renewal", || {
-            https(&mirror)["expires"].as_str() > first.as_str()
-        });
-        assert!(mirror.shell.folder().join("replaced").exists());
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::{fs, process::Command};
 use super::{
     club::{Server, certified, club, curl, free_port, member, options},
     hosting::mirror_with,
-    peers_https::pebble,
+    peers_certificates::pebble,
 };
 use crate::{chain::text, messages::chats::refuses, nodes::until, support::Shell};
 

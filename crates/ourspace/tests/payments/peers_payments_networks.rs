@@ -235,3 +235,29 @@ mod slow {
         assert_eq!(thousand.status, 422);
     }
 }
+
+#[test]
+fn amounts_are_read_as_bills_and_wallets_print_them() {
+    let shell = Shell::new();
+    let mut chain = Chain::start(&[]);
+    chain.join(&shell);
+    for (typed, wei) in [
+        ("1,000.50", "10005"),
+        ("1.000,50", "10005"),
+        ("1 000", "10000"),
+        ("1'000.50", "10005"),
+        ("1,000,000", "10000000"),
+        ("0.5 ETH", "5"),
+        ("５．５", "55"),
+        ("0。5", "5"),
+    ] {
+        let link = shell.json(&["pay", STRANGER, typed, "--link"]).to_string();
+        assert!(
+            link.contains(&format!("value={wei}{}\"", "0".repeat(17))),
+            "{typed}: {link}"
+        );
+    }
+    for refused in ["1,000", "5 USD"] {
+        assert_ne!(shell.run(&["pay", STRANGER, refused, "--link"]).code, 0);
+    }
+}
