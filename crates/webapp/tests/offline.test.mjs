@@ -122,7 +122,8 @@ test("a new bundle opens the old data, and verify tells the two apart", async (t
     (await verify()).different,
     ["", "index.html", "service-worker.js"].map((name) => host.url + name),
   );
-  await phone.page.reload();
+  // A reload would race with the download: the app switches by itself if that is ready when it starts.
+  await phone.page.evaluate(async () => void (await (await navigator.serviceWorker.ready).update()));
   await until("the download", () => phone.page.evaluate(async () => Boolean((await navigator.serviceWorker.ready).waiting)));
   await phone.page.reload();
   await phone.page.locator("#new").waitFor({ state: "attached" });

@@ -114,6 +114,8 @@ fn the_mirror_alerts_a_guest_whose_app_is_closed() {
     crate::observed::reaches(&ada, &guest, "friends");
     guest.shell.run(&["phone", "alerts", "on", &url]).ok();
     close_laptop(&mut guest);
+    // Her own node may have sent an alert for the new friend.
+    while topic.0.accept().is_ok() {}
     send(&ada, &guest.account, "Are you coming?");
     topic.gets_an_alert(200);
 }
