@@ -112,9 +112,15 @@ fn the_mirror_alerts_a_guest_whose_app_is_closed() {
     let mut guest = links::person("Bea");
     links::open(&guest, "accept", &links::create(&ada, &[])["url"]);
     crate::observed::reaches(&ada, &guest, "friends");
+    // Nothing from the joining may be left to cause an alert, because the next one would wait a minute.
+    send(&ada, &guest.account, "Welcome");
+    until("the receipt", || {
+        crate::tox::conversation(&ada, &guest.account, "status") == ["delivered"]
+    });
+    ada.shell.run(&["host", "wait"]).ok();
     guest.shell.run(&["phone", "alerts", "on", &url]).ok();
     close_laptop(&mut guest);
-    // Her own node may have sent an alert for the new friend.
+    // Her own node may have sent an alert before it was closed.
     while topic.0.accept().is_ok() {}
     send(&ada, &guest.account, "Are you coming?");
     topic.gets_an_alert(200);
