@@ -153,7 +153,8 @@ impl Moderation<'_> {
 
     /// Gives a list another name. Returns `false`, and changes nothing, for [`LIST_NOT_RENAMED`](super::LIST_NOT_RENAMED).
     pub fn rename_list(self, old: &str, new: &str) -> Result<bool, HomeError> {
-        let (old, new) = (old.trim(), new.trim());
+        let old = old.trim();
+        let new = new.trim();
         let mut is_renamed = false;
         let fits = self.change_lists(|lists| {
             if (old == new || !lists.contains_key(new))

@@ -22,7 +22,8 @@ impl Node {
             .ignoring_messages();
         let rate = Arc::new(CountRate::default());
         loop {
-            let (node, rate) = (Arc::clone(self), Arc::clone(&rate));
+            let node = Arc::clone(self);
+            let rate = Arc::clone(&rate);
             let next = run_offloaded(async move { Box::pin(node.sync_events(&rate)).await }).await;
             watcher.retry_if(next.is_none());
             watcher.wake_at(next.flatten(), self.now());

@@ -159,7 +159,8 @@ impl Reader {
         entry: &Entry,
         now: Millis,
     ) -> Result<(), StoreError> {
-        let (author, date) = (entry.author, entry.date.min(now));
+        let author = entry.author;
+        let date = entry.date.min(now);
         if author == self.own {
             return Ok(());
         }

@@ -234,7 +234,8 @@ impl HttpsStatus {
         let url = url::Url::parse(&self.origin)
             .ok()
             .filter(|_| self.expires.is_some())?;
-        let (name, port) = (url.host_str()?, url.port_or_known_default()?);
+        let name = url.host_str()?;
+        let port = url.port_or_known_default()?;
         Some(format!("turns:{name}:{port}?transport=tcp"))
     }
 

@@ -58,7 +58,8 @@ pub(crate) fn update(
             .write(|writer| writer.put_setting(MIRRORED, &true))?;
     }
     let reader = home.store().read()?;
-    let (reached, heads) = (reached(&reader)?, reader.heads(own)?);
+    let reached = reached(&reader)?;
+    let heads = reader.heads(own)?;
     let is_new_account = reached.is_none() && reader.counts(own)?.posts == 0;
     let pending = pending(&reader, own)?;
     drop(reader);

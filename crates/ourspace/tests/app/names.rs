@@ -56,7 +56,8 @@ fn a_friends_friend_has_a_name_and_a_picture_that_are_set_after_their_reply() {
     bob.shell
         .run(&["reply", &format!("ourspace:{post}"), "Count me in"])
         .ok();
-    let (app, path) = (Guest::enter(&cy.app), format!("/at/{post}"));
+    let app = Guest::enter(&cy.app);
+    let path = format!("/at/{post}");
     until("the reply", || {
         app.get(&path).text().contains("Count me in")
     });

@@ -153,7 +153,8 @@ impl Reader<'_> {
             )
         };
         let profile = folded("iif(json_valid(source), source ->> '$.display_name.value', '')");
-        let (told, wanted) = (folded("name"), folded("?1"));
+        let told = folded("name");
+        let wanted = folded("?1");
         let sql = format!(
             "SELECT 1 FROM about WHERE what = 'profile' AND {profile} = {wanted}
                AND account IS NOT (SELECT number FROM account WHERE address = ?2)

@@ -61,7 +61,8 @@ impl Seen {
     }
 
     fn changes_since(&self, old: &Self) -> Vec<EventDetail> {
-        let (new_event, old_event) = (&self.event, &old.event);
+        let new_event = &self.event;
+        let old_event = &old.event;
         let all = [
             (EventDetail::Restored, old_event.canceled),
             (

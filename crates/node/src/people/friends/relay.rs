@@ -163,7 +163,8 @@ pub(crate) fn is_due(home: &Home) -> Result<bool, FriendError> {
 
 /// Whether the user's own replies have to be signed again, with a new name or image.
 fn has_old_proofs(home: &Home) -> Result<bool, FriendError> {
-    let (own, reader) = (home.account()?, home.store().read()?);
+    let own = home.account()?;
+    let reader = home.store().read()?;
     let name = reader.feed(own)?.profile()?.display_name;
     Ok(!posts::with_old_profile(reader.private()?, own, &name)?.is_empty())
 }
