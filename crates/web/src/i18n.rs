@@ -2,6 +2,8 @@
 //!
 //! Missing translations fall back to English; a test detects them. In the browser app, `KEY-webapp` replaces `KEY`.
 
+mod import_notes;
+
 use std::{
     collections::BTreeMap,
     sync::{LazyLock, OnceLock},
@@ -379,6 +381,7 @@ mod tests {
         for folder in [
             "templates",
             "src",
+            "src/i18n",
             "src/pages",
             "src/view",
             "src/auth",
@@ -401,7 +404,11 @@ mod tests {
         let there: BTreeSet<String> = keys(english).into_keys().collect();
         let missing: Vec<_> = named.difference(&there).collect();
         assert!(missing.is_empty(), "named and not there: {missing:?}");
-        let made = |key: &&String| !key.starts_with("month-") && !key.starts_with("reason-");
+        let made = |key: &&String| {
+            !["month-", "reason-", "import-why-"]
+                .iter()
+                .any(|start| key.starts_with(start))
+        };
         // Some keys reach the formatter through a variable.
         let unnamed = |key: &&String| !all.contains(&format!("\"{key}\""));
         let is_variant = |key: &str| {

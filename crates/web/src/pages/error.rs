@@ -40,6 +40,8 @@ pub(crate) struct PageError {
     status: StatusCode,
     /// The message. If empty, a generic one is shown.
     text: String,
+    /// Whether `text` is English advice that the other languages do without.
+    is_english: bool,
     /// Key of the localized message, if there is one.
     key: Option<&'static str>,
     /// The texts that this message names.
@@ -92,6 +94,14 @@ impl PageError {
         }
     }
 
+    /// An error about a file that must be an image.
+    pub(super) fn of_image(error: AttachError) -> Self {
+        match error {
+            AttachError::Media(MediaError::NotTaken { .. }) => Self::known("file-no-image"),
+            error => error.into(),
+        }
+    }
+
     /// Adds details to the message.
     pub(super) fn because(self, why: &impl std::fmt::Display) -> Self {
         let text = why.to_string();
@@ -134,6 +144,7 @@ impl PageError {
             "event-ends-early" | "event-mixed" => "end-time",
             "pay-recipient" => "to",
             "password-too-weak" => "password",
+            "host-no-file" => "url",
             "password-differs" => "again",
             "backups-no-folder" | "folder-relative" => "folder",
             "host-code-invalid" | "host-code-used" => "code",
@@ -146,7 +157,10 @@ impl PageError {
 
     /// The status and the message to show.
     pub(super) fn said(self, words: Locale) -> (StatusCode, String) {
-        let details = without_commands(&self.text);
+        let details = match self.is_english && words.tag() != "en" {
+            true => String::new(),
+            false => without_commands(&self.text),
+        };
         let text = match (self.key, details.is_empty(), self.status) {
             (Some(key), true, _) => words.with(key, &self.names),
             (Some(key), false, _) => format!("{} ({details})", words.with(key, &self.names)),
@@ -342,7 +356,10 @@ impl From<AttachError> for PageError {
             ) => "file-large",
             _ => return Self::refused(error),
         };
-        Self::known(key).because(&error)
+        Self {
+            is_english: true,
+            ..Self::known(key).because(&error)
+        }
     }
 }
 

@@ -267,7 +267,7 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             let mut checked = |added: Result<_, ourspace_node::publishing::attach::AttachError>| {
                 added
                     .map(Some)
-                    .map_err(|error| refusal = Some(PageError::from(error)))
+                    .map_err(|error| refusal = Some(PageError::of_image(error)))
                     .ok()
             };
             let avatar = match form.files.first() {
