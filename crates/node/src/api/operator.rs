@@ -12,6 +12,7 @@ use ourspace_protocol::{
     },
     tox::Peer,
 };
+use ourspace_store::CommunityRow;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use url::Url;
@@ -27,7 +28,7 @@ use crate::{
         server::{
             communities, front_page, guests,
             operator::{self, OperatorCall},
-            takedown,
+            takedown::{self, Takedown},
         },
     },
     sync::mirror::{self, Purge},
@@ -109,6 +110,10 @@ impl Operator<'_> {
         Ok(match call {
             OperatorCall::Run(command) => json!(self.apply(command)?),
             OperatorCall::Pair(quota) => json!(self.0.mirror().create_pairing(quota)?),
+            OperatorCall::Takedown(url) => match self.find_takedown(&url) {
+                Err(HostError::NoFile) => Value::Null,
+                found => json!(found?.0),
+            },
             OperatorCall::Status([users, reports, requests]) => {
                 let mut status = self
                     .0
@@ -155,6 +160,13 @@ impl Operator<'_> {
     pub async fn pair(self, quota: Option<u64>) -> Result<HostPairing> {
         offload!(self.0, [], |node| Operator(&node).pair(quota));
         self.call(OperatorCall::Pair(quota)).await
+    }
+
+    /// Describes what the removal of a URL would delete.
+    pub async fn takedown(self, url: String) -> Result<Takedown> {
+        offload!(self.0, [], |node| Operator(&node).takedown(url));
+        let found: Option<Takedown> = self.call(OperatorCall::Takedown(url)).await?;
+        found.ok_or(HostError::NoFile)
     }
 
     /// Carries out a command.
@@ -249,18 +261,26 @@ impl Operator<'_> {
         Ok(owner.ok_or(HostError::Unknown)?.0)
     }
 
-    /// On a mirror: deletes and blocks the file at a URL in all its sizes, the files of the post there, or the community
-    /// with that page or ID.
-    pub fn remove_file(self, url: &str) -> Result<()> {
+    fn find_takedown(self, url: &str) -> Result<(Takedown, Option<CommunityRow>)> {
         self.0.require_mirror(true)?;
         let reader = self.0.home().store().read()?;
         let community = takedown::community_at(&reader, url)?;
-        let files = match &community {
-            Some(row) => vec![communities::cid_of(row.id)],
+        let found = match &community {
+            Some(row) => Takedown {
+                is_community: true,
+                files: vec![communities::cid_of(row.id)],
+                ..Takedown::default()
+            },
             None => takedown::files_at(&reader, &self.0.complete_url(url)?)?,
         };
-        drop(reader);
-        files.first().ok_or(HostError::NoFile)?;
+        found.files.first().ok_or(HostError::NoFile)?;
+        Ok((found, community))
+    }
+
+    /// On a mirror: deletes and blocks the file at a URL in all its sizes, the files of the post there, or the community
+    /// with that page or ID.
+    pub fn remove_file(self, url: &str) -> Result<()> {
+        let (Takedown { files, .. }, community) = self.find_takedown(url)?;
         self.0.writable(|node| {
             files
                 .into_iter()

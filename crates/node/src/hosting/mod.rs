@@ -41,4 +41,4 @@ pub use view::{
     BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, MirrorOffer, PageReport,
 };
 
-pub use self::server::takedown::is_community;
+pub use self::server::takedown::Takedown;

@@ -7,7 +7,7 @@ use ourspace_node::{
     communities::MemberState,
     hosting::{
         DEFAULT_QUOTA, FrontPageChange, HostError, HostPairing, HostedUser, JoinAnswer,
-        MirrorStatus, OperatorCommand,
+        MirrorStatus, OperatorCommand, Takedown,
     },
     messages::ChatState,
 };
@@ -42,8 +42,8 @@ struct Controls {
     /// The communities and groups to which the operator can invite, with their names; `None` on the mirror, which has no account.
     groups: Option<Vec<(Peer, String)>>,
     created: Option<Created>,
-    /// A removal to confirm: the key of the question, and the URL.
-    removal: Option<(&'static str, String)>,
+    /// A removal to confirm, with its URL.
+    removal: Option<(Takedown, String)>,
 }
 
 #[derive(Template)]
@@ -197,13 +197,6 @@ impl Change {
     }
 }
 
-fn removal_question(url: &str) -> &'static str {
-    match ourspace_node::hosting::is_community(url) {
-        true => "host-remove-community-sure",
-        false => "host-remove-file-sure",
-    }
-}
-
 fn path(request: &PageRequest) -> &'static str {
     match request.home().is_mirror_only() {
         Ok(true) => "/",
@@ -215,11 +208,21 @@ pub(super) async fn page(request: PageRequest) -> Response {
     show(request, None).await
 }
 
-async fn show(request: PageRequest, removal: Option<String>) -> Response {
-    let status = request.offload(|node| async move { Box::pin(node.operator()?.status()).await });
-    let status = status.await;
+async fn show(request: PageRequest, url: Option<String>) -> Response {
+    let found = request.offload(|node| async move {
+        let operator = node.operator()?;
+        let removal = match url {
+            Some(url) => Some((Box::pin(operator.takedown(url.clone())).await?, url)),
+            None => None,
+        };
+        Ok::<_, HostError>((Box::pin(operator.status()).await?, removal))
+    });
+    let found = found.await;
     request
-        .answer(|request| render(request, status?, None, removal))
+        .answer(|request| {
+            let (status, removal) = found?;
+            render(request, status, None, removal)
+        })
         .await
 }
 
@@ -291,7 +294,7 @@ fn render(
     request: &PageRequest,
     mirror: MirrorStatus,
     created: Option<Created>,
-    removal: Option<String>,
+    removal: Option<(Takedown, String)>,
 ) -> PageResult {
     let words = request.words;
     let daemon = request.node().daemon();
@@ -304,7 +307,7 @@ fn render(
         mirror,
         groups: None,
         created,
-        removal: removal.map(|url| (removal_question(&url), url)),
+        removal,
     };
     if crate::ON_DESKTOP && controls.path == "/" {
         controls.findings.extend(explain.services(&daemon.health()));

@@ -60,6 +60,8 @@ pub(crate) enum OperatorCall {
     Run(OperatorCommand),
     /// Creates a pairing code with a quota.
     Pair(Option<u64>),
+    /// Describes what `RemoveFile` would delete.
+    Takedown(String),
     /// Returns the status without this many users, reports and requests, and whether more follow.
     Status([usize; 3]),
 }

@@ -4,12 +4,28 @@ use ourspace_e2ee::{group::GroupId, post::PostId};
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
-    feed::{check::forms::media_cid, model::Attachment, state::FeedState as _},
+    feed::{check::forms::media_cid, clean, model::Attachment, state::FeedState as _},
     link::unwrap_url,
 };
 use ourspace_store::{CommunityRow, Reader, Selection};
+use serde::{Deserialize, Serialize};
 
 use crate::{communities::membership::id_of, hosting::handles, reading::read::ReadError};
+
+/// What the removal of a URL would delete.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Takedown {
+    /// Whether it is a whole community.
+    pub is_community: bool,
+    /// Whose files they are, if the URL says.
+    pub owner: Option<Account>,
+    /// The start of the public post that they belong to, or the file's alt text.
+    pub excerpt: Option<String>,
+    #[serde(skip)]
+    pub(crate) files: Vec<Cid>,
+}
+
+const EXCERPT_BYTES: usize = 200;
 
 /// What a URL or an ID names in a community.
 enum Part<'u> {
@@ -31,12 +47,6 @@ fn parse(url: &str) -> Option<(GroupId, Part<'_>)> {
         (path, _) => Part::File(path),
     };
     Some((id_of(id.parse().ok()?).ok()?, part))
-}
-
-/// Whether a URL or an ID names a whole community.
-#[must_use]
-pub fn is_community(url: &str) -> bool {
-    matches!(parse(url), Some((_, Part::Whole)))
 }
 
 /// The stored community that a URL or an ID names as a whole.
@@ -70,9 +80,12 @@ fn files_in(reader: &Reader<'_>, id: GroupId, part: &Part<'_>) -> Result<Vec<Cid
 }
 
 /// The file at a URL in all its sizes, or the files of the post there. Of a community's file, only that size.
-pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadError> {
+pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Takedown, ReadError> {
     if let Some((id, part)) = parse(url) {
-        return files_in(reader, id, &part);
+        return Ok(Takedown {
+            files: files_in(reader, id, &part)?,
+            ..Takedown::default()
+        });
     }
     let linked = unwrap_url(url)
         .rsplit('/')
@@ -85,10 +98,11 @@ pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadE
         .unwrap_or_default();
     let (name, path) = rest.split_once('/').unwrap_or_default();
     let Some((account, _)) = handles::owner(reader, name)? else {
-        return Ok(Vec::new());
+        return Ok(Takedown::default());
     };
     let path = path.trim_start_matches("feed/");
-    let attachments = match path
+    let mut text = None;
+    let attachments: Vec<Attachment> = match path
         .strip_prefix("posts/")
         .and_then(|rest| rest.split('/').next()?.parse().ok())
         .or(linked)
@@ -97,7 +111,10 @@ pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadE
             .feed(account)?
             .versions(id)?
             .into_iter()
-            .flat_map(|item| item.attachments)
+            .flat_map(|item| {
+                text.get_or_insert(item.title.unwrap_or(item.text));
+                item.attachments
+            })
             .collect(),
         None => Vec::from_iter(attachment_with(reader, account, path)?),
     };
@@ -105,10 +122,16 @@ pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadE
         .iter()
         .flat_map(Attachment::files)
         .map(|file| file.path.as_str());
-    Ok(paths
+    let files = paths
         .chain([path])
-        .filter_map(|path| media_cid(path)?.parse().ok())
-        .collect())
+        .filter_map(|path| media_cid(path)?.parse().ok());
+    let text = text.or_else(|| Some(attachments.first()?.alt.clone()));
+    Ok(Takedown {
+        is_community: false,
+        owner: Some(account),
+        excerpt: text.and_then(|text| clean::line(&text, EXCERPT_BYTES)),
+        files: files.collect(),
+    })
 }
 
 fn attachment_with(
