@@ -224,11 +224,13 @@ pub(crate) fn name(text: &str) -> Result<String, String> {
 
 /// Checks a text's length. The command calls this, because clap would echo the whole text.
 pub(crate) fn fits(what: &str, text: Option<&String>, most: usize) -> Result<(), Failure> {
-    match text.map(|text| text.trim().len()) {
-        Some(len) if len > most => Err(Failure::usage(format!(
-            "the {what} is too long ({len} bytes; the limit is {most}): shorten it"
+    let text = text.map_or("", |text| text.trim());
+    match text[text.floor_char_boundary(most)..].chars().count() {
+        0 => Ok(()),
+        excess => Err(Failure::usage(format!(
+            "the {what} is too long: shorten it to {} characters",
+            text.chars().count() - excess
         ))),
-        _ => Ok(()),
     }
 }
 

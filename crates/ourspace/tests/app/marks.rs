@@ -11,7 +11,8 @@ use crate::{
     nodes::{Node, until},
     owner,
     served::Guest,
-    tox::{conversation, follow_each_other, last, send},
+    support::Shell,
+    tox::{conversation, follow_each_other, last, received, send, send_file},
 };
 
 fn has_mark(node: &Node, path: &str, mark: &str) -> bool {
@@ -146,4 +147,27 @@ fn an_invitation_shows_progress_while_the_inviter_is_closed() {
         app.page(&accepted.headers["location"])
             .contains("Accepting the invitation…")
     );
+}
+
+#[test]
+fn a_small_file_that_is_being_fetched_does_not_wait_for_its_sender() {
+    let (mut ada, mut bea) = contacts();
+    send_file(&ada, &bea.account, "score.bin", &vec![7; 200_000]);
+    received(&bea, &ada.account, "score.bin");
+    ada.kill();
+    bea.stop();
+    // A backup without media gives a device that has the message and lacks the file.
+    bea.shell.run(&["backup", "--no-media", "small"]).ok();
+    let restored = Shell::empty();
+    restored
+        .run(&[
+            "restore",
+            bea.shell.folder().join("small").to_str().unwrap(),
+        ])
+        .ok();
+    let bea = Node::of(restored);
+    let id = &conversation(&bea, &ada.account, "id").remove(0);
+    message(&bea, &["download", &ada.account, id]);
+    let page = Guest::enter(&bea.app).page(&format!("/messages/{}", ada.account));
+    assert!(page.contains("Downloading…") && !page.contains("Waiting for the sender"));
 }

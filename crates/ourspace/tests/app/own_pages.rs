@@ -254,3 +254,45 @@ fn a_teaser_has_no_tex() {
     let page = app.page("/");
     assert!(page.contains("Let n be … here."), "{page}");
 }
+
+#[test]
+fn the_website_shows_events_and_polls_as_such() {
+    let (ada, app) = ada();
+    ada.shell
+        .run(&["website", "--url", "https://ada.example/"])
+        .ok();
+    crate::events::answers::create(&ada.shell, &[]);
+    ada.post(&["Lunch?", "--poll", "Pizza", "--poll", "Sushi"]);
+    let pages = ["", "notes/"]
+        .map(|path| app.page(&format!("/website/preview/{path}")))
+        .concat();
+    assert!(
+        pages.contains(">Sushi</li>")
+            && !pages.contains(['○', '📅'])
+            && !pages.contains("min read"),
+        "{pages}"
+    );
+}
+
+#[test]
+fn a_long_name_or_place_is_refused_in_characters() {
+    let shell = crate::support::Shell::new();
+    let long = "語".repeat(200);
+    let event = [
+        "event",
+        "create",
+        "Party",
+        "--start",
+        "2041-07-01",
+        "--place",
+        &long,
+    ];
+    for command in [&["profile", "--name", &long][..], &event] {
+        assert!(
+            shell
+                .run(command)
+                .refused(2)
+                .contains("shorten it to 170 characters")
+        );
+    }
+}

@@ -118,10 +118,20 @@ fn a_banned_member_reads_why_and_gets_no_controls() {
     let (_mirror, id, [ada, bob]) = club(["Ada", "Bob"]);
     let links = [concert(&ada, &id), poll(&ada, &id)];
     until("the posts", || posts(&bob, &id).len() == 2);
+    let own = [("edit", poll(&bob, &id)), ("events", concert(&bob, &id))];
+    until("Bob's posts", || posts(&ada, &id).len() == 4);
     community(&ada, &["ban", &id, &bob.account]);
     until("the ban", || {
         community(&bob, &["show", &id])["state"] == "banned"
     });
+    for (form, link) in own {
+        let path = format!("/{form}/{}", link.rsplit('/').next().unwrap());
+        let page = Guest::enter(&bob.app).get(&path).text();
+        assert!(
+            page.contains("A moderator has banned you") && !page.contains("<textarea"),
+            "{path}"
+        );
+    }
     for link in links {
         let page = page(&bob, &link.replace("ourspace:", "/at/"));
         assert!(page.contains("A moderator has banned you"));
@@ -175,4 +185,46 @@ fn the_web_page_shows_a_pin_once_and_events_and_polls_as_such() {
         "{page}"
     );
     assert!(get("dates.js").contains("formatRange") && get("feed.xml").contains("○ Sushi"));
+}
+
+#[test]
+fn a_like_that_cannot_leave_says_that_it_waits() {
+    let mut mirror = mirror();
+    let ada = member_of(&mirror, "Ada");
+    let id = text(&community(&ada, &["create", "Choir"])["id"]).to_owned();
+    let mut bob = member_of(&mirror, "Bob");
+    join(&bob, &link(&ada, &id));
+    let liked = post(&ada, &id, "Hello");
+    show(&[&bob], &id, &["Hello"]);
+    drop(ada);
+    bob.stop();
+    mirror.stop();
+    bob.start();
+    let fields = [("item", liked.trim_start_matches("ourspace:"))];
+    let reply = Guest::enter(&bob.app).send("/do/like", &fields).text();
+    assert!(reply.contains("It will be sent when"), "{reply}");
+}
+
+#[test]
+fn an_operator_reads_whose_files_a_removal_deletes() {
+    let mirror = mirror();
+    let ada = member_of(&mirror, "Ada");
+    std::fs::write(
+        ada.shell.folder().join("a.jpg"),
+        crate::messages::files::photo("x"),
+    )
+    .unwrap();
+    let id = ada.post(&["At the <lake>", "--media", "a.jpg"]);
+    mirror.wait_for_feed(&ada);
+    let ask = |path: &str| {
+        let url = format!("https://club.example/feeds/{}/{path}", ada.account);
+        Guest::enter(&mirror.app).send("/", &[("url", &url)]).text()
+    };
+    let question = ask(&format!("posts/{id}/"));
+    assert!(
+        question.contains("<bdi>Ada</bdi></strong>: <bdi>At the &#60;lake&#62;"),
+        "{question}"
+    );
+    let nothing = ask("nothing");
+    assert!(nothing.contains("No user has a file") && !nothing.contains("name=\"sure\""));
 }

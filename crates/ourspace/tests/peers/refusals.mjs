@@ -32,6 +32,22 @@ await step("a cancellation names its event", async () => {
   await go(`/events/${job.event}`);
   assert.match(await question("Cancel this event"), /^Retreat\n/);
 });
+await step("deleting an event says what its guests lose", async () => {
+  await go("/");
+  assert.match(await page.locator(".post:has(.event) form[action='/do/delete']").first().getAttribute("data-swap"), /tell your guests/);
+});
+await step("a refused field in a closed panel is shown", async () => {
+  await go("/write");
+  const at = page.locator("[name=at]");
+  await page.fill("[name=text]", "Later");
+  await at.evaluate((one) => {
+    one.value = "2041-11-03T01:30";
+    one.dispatchEvent(new Event("input", { bubbles: true }));
+    one.dispatchEvent(new Event("change", { bubbles: true }));
+    one.form.requestSubmit();
+  });
+  await at.waitFor();
+});
 await step("leaving names its community", async () => {
   await go(`/communities/${job.community}/settings`);
   assert.match(await question("Leave community"), /^Choir\n/);

@@ -29,6 +29,7 @@ use super::{
     mentions::{self, Names},
     request::{PageRequest, Shell, go, html, item},
 };
+use crate::view::View;
 use crate::{i18n::Locale, view::Body};
 
 #[derive(Template)]
@@ -62,6 +63,18 @@ struct Version {
     body: Body,
 }
 
+/// Refuses the form for a post in a community that has shut its author out.
+pub(super) fn require_member(
+    request: &PageRequest,
+    view: &View<'_>,
+    id: ItemId,
+) -> Result<(), PageError> {
+    let shut_out = view
+        .within(request.own(), id)?
+        .and_then(|within| within.shut_out);
+    shut_out.map_or(Ok(()), |key| Err(PageError::known(key)))
+}
+
 /// Renders the edit form.
 pub(super) fn edit(request: &PageRequest, Path(id): Path<String>) -> PageResult {
     let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
@@ -76,6 +89,7 @@ pub(super) fn edit(request: &PageRequest, Path(id): Path<String>) -> PageResult 
         return Ok(go(&format!("/events/{id}")));
     }
     let view = request.view(&snapshot)?;
+    require_member(request, &view, id)?;
     let (text, names) = mentions::with_names(&view, &as_typed(polls::question(&item)))?;
     item.text = text;
     html(&Page {

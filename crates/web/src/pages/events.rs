@@ -229,12 +229,10 @@ fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
         .item(request.own(), id)?
         .ok_or_else(PageError::absent)?;
     let event = Event::of(&item).ok_or_else(PageError::absent)?;
+    let view = request.view(&snapshot)?;
+    super::edit::require_member(request, &view, id)?;
     html(&FormPage {
-        shell: request.shell(
-            &request.view(&snapshot)?,
-            "people",
-            request.words.t("event-edit"),
-        )?,
+        shell: request.shell(&view, "people", request.words.t("event-edit"))?,
         start: TimeInputs::of(&event.start),
         end: event.end.as_ref().map(TimeInputs::of).unwrap_or_default(),
         fields: Fields {

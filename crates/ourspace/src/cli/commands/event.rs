@@ -9,12 +9,12 @@ use ourspace_node::{
     publishing::{compose::Relation, events::EventChange},
     reading::item_ref,
 };
-use ourspace_protocol::event::Attendance;
+use ourspace_protocol::{event::Attendance, limits::LINE_BYTES};
 use ourspace_web::responses::CalendarFile;
 
 use super::{Outcome, interact};
 use crate::{
-    cli::{context::Context, format, gate::Anyway},
+    cli::{context::Context, format, gate::Anyway, parse},
     failure::Failure,
 };
 
@@ -119,8 +119,9 @@ struct Fields {
 }
 
 impl Fields {
-    fn into_change(self, title: Option<String>, hide_counts: bool) -> EventChange {
-        EventChange {
+    fn into_change(self, title: Option<String>, hide_counts: bool) -> Result<EventChange, Failure> {
+        parse::fits("place", self.place.as_ref(), LINE_BYTES)?;
+        Ok(EventChange {
             title,
             text: self.text,
             start: self.start,
@@ -129,7 +130,7 @@ impl Fields {
             place: self.place,
             canceled: None,
             show_counts: (self.show_counts || hide_counts).then_some(self.show_counts),
-        }
+        })
     }
 }
 
@@ -149,7 +150,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
                 .map(communities::audience)
                 .or(audience);
             create(
-                fields.into_change(Some(title), false),
+                fields.into_change(Some(title), false)?,
                 audience.as_deref(),
                 anyway,
                 context,
@@ -164,7 +165,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         } => {
             edit(
                 &event,
-                fields.into_change(title, hide_counts),
+                fields.into_change(title, hide_counts)?,
                 anyway,
                 context,
             )?;
