@@ -3,12 +3,16 @@
 use ourspace_e2ee::community::{
     Body, Community, Content, Entry, FOUNDER, PublicKey, parse_plaintext,
 };
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{
+    account::Account,
+    host::community::{self, Call, Response, Subscription, Update},
+};
 
 const AUTHOR: Account = Account([1; 20]);
 
 /// Whatever parses survives a round trip, and no set of entries lists a banned account as a member.
 pub fn decode(bytes: &[u8]) {
+    messages(bytes);
     let stored = Entry::of_stored(bytes);
     assert!(
         Entry::verify(bytes)
@@ -46,4 +50,22 @@ pub fn decode(bytes: &[u8]) {
                 .all(|one| !state.bans.contains_key(one))
         );
     }
+}
+
+/// The messages between a device and a holder.
+fn messages(bytes: &[u8]) {
+    if let Some(call) = Call::decode(bytes) {
+        assert_eq!(Call::decode(&call.encode()).as_ref(), Some(&call));
+        let is_valid = |peers| {
+            call.proof
+                .as_ref()
+                .is_some_and(|proof| proof.verify(peers).is_some())
+        };
+        assert!(!is_valid(("device", "holder")) || !is_valid(("device", "other")));
+    }
+    let subscription: Option<Subscription> = community::decode(bytes);
+    let response: Option<Response> = community::decode(bytes);
+    let updates: Option<Vec<Update>> = community::decode(bytes);
+    let all = (subscription, response, updates);
+    assert_eq!(community::decode(&community::encode(&all)), Some(all));
 }

@@ -338,6 +338,20 @@ impl Daemon for InProcess {
         self.control.public_server.port()
     }
 
+    fn subscribe(
+        &self,
+        holder: ourspace_node::hosting::MirrorAddress,
+        request: Vec<u8>,
+    ) -> BoxFuture<'_, tokio::sync::mpsc::Receiver<Vec<u8>>> {
+        Box::pin(async move {
+            self.control
+                .parts
+                .node
+                .subscribe_at(&holder.peer, holder.trusted, holder.reported, request)
+                .await
+        })
+    }
+
     fn host_call(&self, call: HostCall) -> Result<serde_json::Value, HostError> {
         let end = match call {
             HostCall::Addresses | HostCall::Send { .. } => &self.control.offline,

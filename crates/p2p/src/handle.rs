@@ -94,10 +94,21 @@ pub(crate) enum Command {
 /// A request to an always-on mirror: the sender's peer ID, the message, and where to respond.
 pub(crate) type HostRequest = (String, Vec<u8>, oneshot::Sender<Vec<u8>>);
 
+/// A peer ID, its subscription, and where to push frames.
+pub(crate) type Subscriber = (String, Vec<u8>, mpsc::Sender<Vec<u8>>);
+
 /// Commands for always-on mirrors. [`crate::host_handle`] describes them.
 #[derive(Debug)]
 pub(crate) enum HostCommand {
     Serve(mpsc::Sender<HostRequest>),
+    ServeSubscribers(mpsc::Sender<Subscriber>),
+    Subscribe {
+        holder: PeerId,
+        trusted: Vec<String>,
+        reported: Vec<String>,
+        request: Vec<u8>,
+        frames: mpsc::Sender<Vec<u8>>,
+    },
     Offer(PeerId, Vec<Account>),
     Ask(PeerId, Account, mpsc::Sender<Candidate>),
     Send {

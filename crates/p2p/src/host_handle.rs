@@ -3,7 +3,10 @@
 use ourspace_protocol::{account::Account, seams::Privacy};
 use tokio::sync::mpsc;
 
-use crate::handle::{Command, FOUND, HostCommand, HostRequest, Node};
+use crate::{
+    handle::{Command, FOUND, HostCommand, HostRequest, Node, Subscriber},
+    push_protocol,
+};
 
 /// Further requests are dropped while this many wait.
 const QUEUE: usize = 256;
@@ -15,6 +18,36 @@ impl Node {
         // If the node has stopped, the channel closes.
         drop(self.ask(Command::Host(HostCommand::Serve(sender))).await);
         requests
+    }
+
+    /// Returns the peers that subscribe from now on, each with its request and its stream.
+    pub async fn serve_subscribers(&self) -> mpsc::Receiver<Subscriber> {
+        let (sender, subscribers) = mpsc::channel(QUEUE);
+        self.quietly(Command::Host(HostCommand::ServeSubscribers(sender)))
+            .await;
+        subscribers
+    }
+
+    /// Opens a holder's stream, with the addresses of [`request_hosting`](Self::request_hosting). The channel closes when that ends or fails.
+    pub async fn subscribe_at(
+        &self,
+        holder: &str,
+        trusted: Vec<String>,
+        reported: Vec<String>,
+        request: Vec<u8>,
+    ) -> mpsc::Receiver<Vec<u8>> {
+        let (frames, receiver) = mpsc::channel(push_protocol::QUEUE);
+        if let Ok(holder) = holder.parse() {
+            self.quietly(Command::Host(HostCommand::Subscribe {
+                holder,
+                trusted,
+                reported,
+                request,
+                frames,
+            }))
+            .await;
+        }
+        receiver
     }
 
     /// Sets the user's mirrors, and what peers may learn.

@@ -49,6 +49,7 @@ mod peer_list;
 mod peer_protocol;
 #[cfg(not(target_os = "wasi"))]
 mod port_fallback;
+mod push_protocol;
 mod range_session;
 mod ranges;
 mod relay_client;

@@ -33,9 +33,26 @@ pub const MAX_ACCOUNTS: usize = 500;
 pub const MAX_ADDRESSES: usize = 8;
 
 /// Bytes, which JSON holds as Base64url. `Debug` does not show them.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Blob(pub Vec<u8>);
+
+impl Serialize for Blob {
+    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match to.is_human_readable() {
+            true => to.serialize_str(&BASE64URL_NOPAD.encode(&self.0)),
+            false => to.serialize_bytes(&self.0),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Blob {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        match from.is_human_readable() {
+            true => (String::deserialize(from)?.try_into()).map_err(serde::de::Error::custom),
+            false => serde_bytes::deserialize(from).map(Self),
+        }
+    }
+}
 
 impl TryFrom<String> for Blob {
     type Error = data_encoding::DecodeError;

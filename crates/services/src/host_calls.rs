@@ -7,7 +7,7 @@ use futures::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
 use ourspace_node::hosting::{HostCall, MirrorAddress};
 use ourspace_p2p::Node;
 use ourspace_protocol::{
-    host::{Blob, Response, call::Reply},
+    host::{Blob, Response, call::Reply, community},
     seams::Mailer as _,
 };
 use serde_json::{Value, json};
@@ -38,17 +38,17 @@ pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
             mirror,
             request,
             timeout: limit,
-        } => json!(
-            timeout(limit, call_peer(node, mirror, request))
+        } => {
+            let bytes = timeout(limit, call_peer(node, mirror, request))
                 .await
                 .ok()
-                .flatten()
-        ),
+                .flatten();
+            json!(bytes.and_then(|bytes| serde_json::from_slice::<Reply>(&bytes).ok()))
+        }
         HostCall::CallHolders {
             holders,
-            request,
             timeout: limit,
-        } => json!(call_holders(node, holders, &request, limit).await),
+        } => json!(call_holders(node, holders, limit).await),
         HostCall::Offer(peer, accounts) => json!(node.offer_feeds(&peer, accounts).await),
         HostCall::Providers(account) => {
             node.seek_members(account).await;
@@ -60,28 +60,32 @@ pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
     })
 }
 
-async fn call_peer(node: &Node, peer: MirrorAddress, request: Blob) -> Option<Reply> {
-    let sent = node.request_hosting(&peer.peer, peer.trusted, peer.reported, request.0);
-    serde_json::from_slice(&sent.await?).ok()
+async fn call_peer(node: &Node, peer: MirrorAddress, request: Blob) -> Option<Vec<u8>> {
+    node.request_hosting(&peer.peer, peer.trusted, peer.reported, request.0)
+        .await
 }
 
 async fn call_holders(
     node: &Node,
-    holders: Vec<(MirrorAddress, Duration)>,
-    request: &Blob,
+    holders: Vec<(MirrorAddress, Blob, Duration)>,
     limit: Duration,
-) -> Vec<Option<Reply>> {
+) -> Vec<Option<community::Response>> {
     let start = Instant::now();
-    let mut patience = Vec::from_iter(holders.iter().map(|(_, time)| *time));
+    let mut patience = Vec::from_iter(holders.iter().map(|(.., time)| *time));
     let mut replies = Vec::from_iter(holders.iter().map(|_| None));
-    let calls = holders.into_iter().enumerate().map(|(index, (peer, _))| {
-        call_peer(node, peer, request.clone()).map(move |reply| (index, reply))
-    });
+    let calls = holders
+        .into_iter()
+        .enumerate()
+        .map(|(index, (peer, request, _))| {
+            call_peer(node, peer, request)
+                .map(move |reply| (index, reply.and_then(|bytes| community::decode(&bytes))))
+        });
     let mut calls = FuturesUnordered::from_iter(calls);
     let mut deadline = start + limit;
     while let Ok(Some((index, reply))) = timeout_at(deadline, calls.next()).await {
         (patience[index], replies[index]) = (Duration::ZERO, reply);
-        let has_it = |one: &_| matches!(one, Some(Reply::Community(it)) if it.summary.sum != 0);
+        let has_it =
+            |one: &Option<community::Response>| one.as_ref().is_some_and(|it| it.summary.sum != 0);
         if replies.iter().any(has_it) {
             deadline = start + patience.iter().copied().max().unwrap_or_default();
         }

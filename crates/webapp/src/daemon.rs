@@ -220,6 +220,19 @@ impl Daemon for BrowserDaemon {
             .unwrap_or(Err(PreviewError::Unreachable))
     }
 
+    fn subscribe(
+        &self,
+        holder: ourspace_node::hosting::MirrorAddress,
+        request: Vec<u8>,
+    ) -> BoxFuture<'_, tokio::sync::mpsc::Receiver<Vec<u8>>> {
+        Box::pin(async move {
+            self.delivery
+                .node
+                .subscribe_at(&holder.peer, holder.trusted, holder.reported, request)
+                .await
+        })
+    }
+
     fn host_call(&self, call: HostCall) -> Result<Value, HostError> {
         if !matches!(call, HostCall::Addresses) {
             return Err(HostError::Other(

@@ -153,6 +153,10 @@ impl Keyring {
         self.0.contains_key(&id)
     }
 
+    pub fn ids(&self) -> impl Iterator<Item = KeyId> {
+        self.0.keys().copied()
+    }
+
     /// Whether it has all keys that an entry is encrypted with.
     pub fn can_open(&self, entry: &Entry) -> bool {
         let mut keys = entry.content.sealed.iter().flat_map(|one| &one.keys);

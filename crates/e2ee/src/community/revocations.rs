@@ -43,6 +43,15 @@ impl Revocations {
         changed.map(|((account, _), _)| *account)
     }
 
+    /// Whether a device was revoked in a later epoch than that of its grant.
+    pub(super) fn has(&self, account: Account, device: Account, epoch: u64) -> bool {
+        let last = self
+            .0
+            .get(&(account, device))
+            .and_then(BTreeMap::last_key_value);
+        last.is_some_and(|(last, _)| *last > epoch)
+    }
+
     pub(super) fn voids(&self, entry: &Entry) -> bool {
         let mut epochs = self
             .0

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, Kind},
+    grant::Grant,
     time::Millis,
 };
 
@@ -219,6 +220,12 @@ impl Community {
         self.keys.is_some()
     }
 
+    /// Whether the account has revoked the device of a grant.
+    pub fn is_revoked(&self, grant: &Grant) -> bool {
+        self.revocations
+            .has(grant.account, grant.device, grant.epoch)
+    }
+
     fn is_meant(&self, entry: &Entry) -> bool {
         entry.content.community == self.id && entry.content.fits(self.is_private())
     }
@@ -238,20 +245,22 @@ impl Community {
         last.map(|(_, mode)| *mode).unwrap_or_default()
     }
 
-    /// Whether an entry proves that its author is a member.
-    pub fn proves_membership(&self, entry: &Entry) -> bool {
-        let is_admitted = |salt| {
+    /// Whether a moderator has made an entry's author a member, so that they need no link.
+    pub fn is_admitted(&self, entry: &Entry) -> bool {
+        let has_tag = |salt| {
             self.admitted
                 .contains(&member_tag(self.id, entry.author, salt))
         };
+        self.appointed.contains(&entry.author) || has_tag(entry.content.salt) || has_tag(None)
+    }
+
+    /// Whether an entry proves that its author is a member.
+    pub fn proves_membership(&self, entry: &Entry) -> bool {
         let link = entry
             .content
             .pass
             .and_then(|pass| self.links.get(&pass.link));
-        self.appointed.contains(&entry.author)
-            || link.is_some_and(|link| !link.approve)
-            || is_admitted(entry.content.salt)
-            || is_admitted(None)
+        link.is_some_and(|link| !link.approve) || self.is_admitted(entry)
     }
 
     fn is_in_good_standing(&self, entry: &Entry) -> bool {

@@ -1,25 +1,33 @@
 //! The background service that keeps communities in step with their holders.
 
-use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
-
-use futures::{
-    FutureExt as _, StreamExt as _,
-    future::{Fuse, FusedFuture as _},
-    stream::FuturesUnordered,
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
 };
+
+use futures::{StreamExt as _, stream::FuturesUnordered};
 use ourspace_protocol::backoff::Backoff;
-use tokio::{sync::watch, time::sleep};
+use tokio::{
+    sync::{mpsc, watch},
+    time::sleep,
+};
 
 use super::run_offloaded;
 use crate::{
     api::Node,
-    community_sync::{peers::Holder, sync::Session},
+    community_sync::{
+        peers::Holder,
+        push::{NewSubscriber, Subscribers},
+        sync::Session,
+    },
     hosting::{HostCall, HostError},
 };
 
-/// The shortest time between two looks at the list of holders, and between two rounds with one.
+/// The shortest time between two looks at the list of holders, and at all communities of one.
 const LIST_INTERVAL: Duration = Duration::from_secs(1);
-const ROUND_INTERVAL: Duration = Duration::from_millis(100);
+/// A session that has lasted this long ends the backoff.
+const STABLE: Duration = Duration::from_secs(30);
 /// The pause after a failure doubles between these.
 const RETRY: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(5));
 /// The longest such pause while no other holder is within reach.
@@ -41,7 +49,7 @@ impl Node {
         loop {
             let holders = self.run_job(|node| {
                 node.communities().maintain_all()?;
-                node.communities().holders(None)
+                node.communities().subscriptions()
             });
             let holders = holders.await;
             watcher.retry_if(holders.is_none());
@@ -54,7 +62,8 @@ impl Node {
                         sender
                     });
                     sender.send_if_modified(|old| {
-                        std::mem::replace(old, holder).communities != old.communities
+                        let previous = std::mem::replace(old, holder);
+                        (&previous.deliveries, &previous.private) != (&old.deliveries, &old.private)
                     });
                 }
             }
@@ -67,63 +76,107 @@ impl Node {
 
     /// Returns once no community depends on the holder.
     async fn watch_holder(self: &Arc<Self>, mut holder: watch::Receiver<Holder>) {
-        let changes = self.home().changes();
-        let mut watcher = changes.watch_store(ROUND_INTERVAL).ignoring_messages();
-        let mut session = Session::new(holder.borrow().clone());
         let mut failures = 0;
-        // The open watch, and what it has said. It stays open while this device's own entries are sent.
-        let mut watch = Fuse::terminated();
-        let mut watched = Vec::new();
         while holder.has_changed().is_ok() {
-            session.holder = holder.borrow_and_update().clone();
-            let node = Arc::clone(self);
-            let round = run_offloaded(async move {
-                let watches = Box::pin(node.communities().sync(&mut session)).await;
-                Ok::<_, Infallible>((session, watches))
-            });
-            let Some((returned, watches)) = round.await else {
-                return;
-            };
-            session = returned;
-            let watches = match watches {
-                Ok(watches) => watches,
-                Err(error) => {
-                    tracing::debug!(%error, "could not sync with a community's holder");
-                    let pause = self.after_failure(session.holder.clone(), failures).await;
-                    failures += 1;
-                    tokio::select! {
-                        () = sleep(pause) => {}
-                        _ = holder.changed() => {}
-                    }
-                    continue;
-                }
-            };
-            if !watches.is_empty() && (watch.is_terminated() || watches != watched) {
-                watched.clone_from(&watches);
-                let node = Arc::clone(self);
-                let holder = session.holder.clone();
-                let call = async move { node.communities().watch(&holder, watches).await };
-                watch = Box::pin(run_offloaded(call)).fuse();
+            let started = Instant::now();
+            self.follow_holder(&mut holder).await;
+            if started.elapsed() > STABLE {
+                failures = 0;
             }
-            watcher.wake_at(session.wake, self.now());
+            let current = holder.borrow().clone();
+            let pause = self.after_failure(current, failures).await;
+            failures += 1;
             tokio::select! {
-                () = watcher.wait() => {}
+                () = sleep(pause) => {}
                 _ = holder.changed() => {}
-                changed = &mut watch, if !watch.is_terminated() => {
-                    match changed {
-                        Some(changed) => {
-                            session.note(changed);
-                            failures = 0;
-                        }
-                        None => {
-                            session = Session::new(session.holder);
-                            sleep(RETRY.delay(failures)).await;
-                            failures += 1;
-                        }
-                    }
-                    watcher.retry_if(true);
-                    watcher.wait().await;
+            }
+        }
+    }
+
+    /// Syncs with a holder, and takes what it pushes, until a call or the stream fails.
+    async fn follow_holder(self: &Arc<Self>, holder: &mut watch::Receiver<Holder>) -> Option<()> {
+        let changes = self.home().changes();
+        let mut entries = changes
+            .watch_store(LIST_INTERVAL)
+            .ignoring_messages()
+            .immediate();
+        let mut chores = changes.watch_store(LIST_INTERVAL).ignoring_messages();
+        let mut session = Session::new(holder.borrow().clone());
+        let mut stream = None;
+        let mut is_full = true;
+        loop {
+            if holder.has_changed().ok()? {
+                session.holder = holder.borrow_and_update().clone();
+                stream = None;
+            }
+            session = self.sync_with(session, is_full).await?;
+            let frames = match &mut stream {
+                Some(frames) => frames,
+                None => {
+                    let current = session.holder.clone();
+                    let request = self
+                        .run_job(move |node| node.communities().subscription(&current))
+                        .await?;
+                    stream.insert(
+                        self.daemon()
+                            .subscribe(session.holder.address.clone(), request)
+                            .await,
+                    )
                 }
+            };
+            entries.wake_at(session.wake, self.now());
+            is_full = tokio::select! {
+                biased;
+                frame = frames.recv() => {
+                    let Some(frame) = frame else {
+                        // A call finds out whether the holder is gone, so that another takes over.
+                        self.sync_with(Session::new(session.holder), true).await;
+                        return None;
+                    };
+                    session.note(&frame);
+                    false
+                }
+                _ = holder.changed() => {
+                    holder.mark_changed();
+                    true
+                }
+                () = entries.wait() => false,
+                () = chores.wait() => true,
+            };
+            is_full |= session.wake.is_some_and(|wake| wake <= self.now());
+        }
+    }
+
+    async fn sync_with(self: &Arc<Self>, mut session: Session, is_full: bool) -> Option<Session> {
+        let node = Arc::clone(self);
+        run_offloaded(async move {
+            Box::pin(node.communities().sync(&mut session, is_full))
+                .await
+                .map(|()| session)
+        })
+        .await
+    }
+
+    /// Pushes the logs that this node holds to those who subscribe. `own` is its peer ID.
+    pub async fn push_logs(self: &Arc<Self>, own: &str, mut new: mpsc::Receiver<NewSubscriber>) {
+        let mut watcher = self.home().changes().watch_store(LIST_INTERVAL).immediate();
+        let mut all = Subscribers::default();
+        loop {
+            let mut added = Vec::new();
+            tokio::select! {
+                () = watcher.wait(), if !all.is_empty() => {}
+                count = new.recv_many(&mut added, usize::MAX) => if count == 0 { return },
+            }
+            let own = own.to_owned();
+            let pushed = self.run_job(move |node| {
+                added.into_iter().for_each(|one| all.add(&own, one));
+                all.push(node.home().store().read()?.private()?, node.now())
+                    .map(|()| all)
+            });
+            // After an error the streams end, and their subscribers come back.
+            all = pushed.await.unwrap_or_default();
+            if let Some(wake) = all.wake {
+                watcher.wake_in(wake.saturating_duration_since(Instant::now()));
             }
         }
     }

@@ -53,7 +53,7 @@ pub enum BackgroundCheck {
     Backups,
     /// Keeps the user's always-on mirrors up to date, and syncs invitation links and communities.
     Hosts,
-    /// Sends phone alerts. On a mirror, it also applies the quotas.
+    /// Sends phone alerts. On a mirror, it also applies the quotas, and syncs communities with other mirrors.
     Alerts,
     /// Reads from and sends to Bluesky, Mastodon and Nostr.
     Connections,
@@ -124,7 +124,9 @@ impl Node {
                     .is_mirror_only()
                     .is_ok_and(|is_mirror| is_mirror) =>
             {
-                Box::pin(self.watch_hosted())
+                Box::pin(async {
+                    tokio::join!(self.watch_hosted(), self.watch_communities());
+                })
             }
             BackgroundCheck::Alerts => Box::pin(self.watch_alerts()),
             BackgroundCheck::Connections => Box::pin(self.watch_connections()),

@@ -105,7 +105,10 @@ impl<'t, 'w> Editor<'t, 'w> {
     }
 
     pub(crate) fn state(&self) -> Result<&Community> {
-        self.ledger.state.as_ref().ok_or(CommunityError::NotSynced)
+        self.ledger
+            .state
+            .as_deref()
+            .ok_or(CommunityError::NotSynced)
     }
 
     pub(crate) fn membership(&self) -> Result<&Membership> {
@@ -275,7 +278,7 @@ impl<'t, 'w> Editor<'t, 'w> {
     }
 
     pub(super) fn is_member(&self) -> Result<bool> {
-        let standing = standing(self.ledger.state.as_ref(), self.membership()?, self.own);
+        let standing = standing(self.ledger.state.as_deref(), self.membership()?, self.own);
         Ok(matches!(
             standing,
             MemberState::Member | MemberState::Moderator

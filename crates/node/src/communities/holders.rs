@@ -62,8 +62,13 @@ impl Editor<'_, '_> {
         let is_needed = match state.holders.get(&(self.own, peer.to_owned())) {
             Some(own) => !is_current(&own.addresses),
             None => {
+                let is_known = state.holders.keys().any(|(_, other)| other == peer);
+                // Only an announced mirror can subscribe to a private log.
+                let is_mirror = state.is_private() && !addresses.is_empty();
                 chosen.iter().all(|one| one.peer != peer)
-                    && (chosen.len() < MAX_HOLDERS || state.is_moderator(self.own))
+                    && (chosen.len() < MAX_HOLDERS
+                        || state.is_moderator(self.own)
+                        || is_mirror && !is_known)
             }
         };
         if !is_needed {

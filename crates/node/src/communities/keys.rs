@@ -85,32 +85,62 @@ impl Editor<'_, '_> {
         Ok(all.iter().filter_map(|one| key(&one.entry)).collect())
     }
 
-    /// Publishes a new member key, unless this device has the secret of one that no revoked device knows.
-    pub(crate) fn publish_key(&mut self) -> Result<()> {
-        if self.graph().is_none() {
-            return Ok(());
-        }
-        let epoch = self.identity.grant.get().grant.epoch;
-        let known = Vec::from_iter(self.membership()?.shared.secrets.iter().map(public_key));
-        // A withdrawn key counts too: the user has left on another device.
-        if self
-            .own_keys()?
-            .iter()
-            .any(|(since, key)| *since >= epoch && known.contains(key))
-        {
-            return Ok(());
+    /// The public key of this device's slots, which is new after a restore or a revocation.
+    fn device_key(&mut self) -> Result<PublicKey> {
+        let grant = &self.identity.grant.get().grant;
+        let owner = (grant.device, grant.epoch);
+        let stored = self
+            .membership()?
+            .keys
+            .own
+            .as_ref()
+            .filter(|(old, _)| *old == owner);
+        if let Some((_, secret)) = stored {
+            return Ok(public_key(secret));
         }
         let secret = attach::rng()?.key();
-        let key = public_key(&secret);
-        self.ledger
-            .change_membership(|one| one.shared.add_secrets(vec![secret]))?;
-        self.write(
-            Body::MemberKey {
-                key,
-                withdrawn: false,
-            },
-            None,
-        )
+        self.ledger.change_membership(|one| {
+            one.shared.add_secrets(vec![secret.clone()]);
+            one.keys.own = Some((owner, secret.clone()));
+        })?;
+        Ok(public_key(&secret))
+    }
+
+    /// Publishes this device's key, and again with the user's name once it can encrypt that.
+    pub(crate) fn publish_key(&mut self) -> Result<()> {
+        let Some(graph) = self.graph() else {
+            return Ok(());
+        };
+        let can_seal = self.membership()?.keys.keyring.has_heads(graph);
+        let body = Body::MemberKey {
+            key: self.device_key()?,
+            withdrawn: false,
+        };
+        let own = self
+            .ledger
+            .select(&Selection::AuthorKind(self.own, EntryKind::MemberKey))?;
+        let is_published = |one: &Content| one.body == body && (one.sealed.is_some() || !can_seal);
+        match own.iter().any(|one| is_published(&one.entry.content)) {
+            true => Ok(()),
+            false => self.write(body, None),
+        }
+    }
+
+    /// The entry that publishes this device's key. A newcomer signs one before it may read the state, and gets it back with the log.
+    pub(crate) fn introduction(&mut self) -> Result<Vec<u8>> {
+        let body = Body::MemberKey {
+            key: self.device_key()?,
+            withdrawn: false,
+        };
+        let own = self.ledger.select(&Selection::KeysOf(self.own))?;
+        let content = self.membership()?.content(body);
+        let is_same = |one: &Content| one.body == content.body && one.pass == content.pass;
+        if let Some(stored) = own.into_iter().find(|one| is_same(&one.entry.content)) {
+            return Ok(stored.payload);
+        }
+        // With a fixed date, each holder gets the same entry.
+        let date = self.membership()?.since;
+        Ok(content.sign(date, self.identity.grant.get(), &self.identity.device)?)
     }
 
     /// Ends the user's part in the next keys.

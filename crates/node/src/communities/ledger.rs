@@ -1,8 +1,9 @@
 //! Stores the entries of a community that count, and judges them again when its state changes (spec 19.6).
 
+mod state_cache;
 mod unlock;
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 use ourspace_e2ee::{
     community::{Body, Community, Entry, Verdict},
@@ -20,6 +21,7 @@ use ourspace_store::{
     CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry, Writer,
 };
 
+pub(crate) use self::state_cache::state;
 use super::{
     items::{self, Reader},
     membership::{Backfill, Membership},
@@ -84,12 +86,6 @@ pub(crate) fn state_entries(private: Private<'_>, row: &CommunityRow) -> Result<
 /// How far ahead of this device's clock a holder's is believed to be: 30 days.
 const MAX_HOLDER_LEAD: Millis = 30 * 24 * HOUR;
 
-/// A community's state, with the settings that this device can decrypt; `None` until its `create` is stored.
-pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<Community>> {
-    let entries = items::decrypted(private, row, state_entries(private, row)?)?;
-    Ok(Community::of(row.id, &entries))
-}
-
 /// Brings the memberships of a restored backup in step with its entries. A mirror's increments have only the
 /// memberships, so a moderator must not take the entries for the whole history.
 pub(crate) fn after_restore(writer: &Writer<'_>, own: Account, now: Millis) -> Result<()> {
@@ -113,7 +109,7 @@ pub(crate) fn after_restore(writer: &Writer<'_>, own: Account, now: Millis) -> R
 pub(crate) struct Ledger<'t, 'w> {
     pub(crate) writer: &'t Writer<'w>,
     pub(crate) row: CommunityRow,
-    pub(crate) state: Option<Community>,
+    pub(crate) state: Option<Arc<Community>>,
     /// `None` on a mirror, and after the user has left.
     pub(crate) reader: Option<Reader>,
     pub(crate) now: Millis,
@@ -228,7 +224,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         }
         if has_changed {
             let old = std::mem::replace(&mut self.state, state(private, &self.row)?);
-            self.judge_again(old.as_ref())?;
+            self.judge_again(old.as_deref())?;
             self.describe()?;
             self.unlock()?;
             self.purge()?;
@@ -269,7 +265,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let latest = match &entry.content.body {
             body if let Some(item) = body.header() => entry.date.max(item.date).max(item.written),
             // A joiner's clock must not keep them out.
-            Body::Use { .. } => 0,
+            Body::Use { .. } | Body::MemberKey { .. } => 0,
             _ => entry.date,
         };
         let limit = self.now.saturating_add(MAX_HOLDER_LEAD);

@@ -98,6 +98,9 @@ impl Shared {
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct DeviceKeys {
     pub(crate) keyring: Keyring,
+    /// The secret of its own slots, with the device and the epoch that it was made for.
+    #[serde(default)]
+    pub(crate) own: Option<((Account, u64), Key)>,
     /// Whether the user has joined on this device, which has yet to publish their member key.
     pub(crate) owes_key: bool,
     /// A position in the log after which there are items whose keys are missing.

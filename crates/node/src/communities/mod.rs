@@ -12,6 +12,7 @@
 //! keys         publishes, shares and replaces the keys of a private one
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
+//! readers      who may read one at a holder
 //! serve        a holder's answers
 //! page         a mirror's web page of one
 //! view         what the frontends show
@@ -29,6 +30,7 @@ pub(crate) mod moderation;
 pub mod page;
 mod posting;
 pub(crate) mod progress;
+pub(crate) mod readers;
 mod revocations;
 pub(crate) mod serve;
 pub(crate) mod view;

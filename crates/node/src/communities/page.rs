@@ -147,9 +147,9 @@ pub fn page(home: &Home, id: Peer, now: Millis) -> Result<Option<CommunityPage>>
     }
     Ok(Some(CommunityPage {
         join: join_link(private, &row, &state, now)?,
-        name: state.name,
-        rules: state.rules,
-        picture: state.picture,
+        name: state.name.clone(),
+        rules: state.rules.clone(),
+        picture: state.picture.clone(),
         pinned,
         posts,
     }))

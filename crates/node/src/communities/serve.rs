@@ -7,7 +7,7 @@ use std::{
 };
 
 use ourspace_e2ee::{
-    community::{Body, Entry, Verdict},
+    community::{Body, Entry, Verdict, member_tag},
     group::{GroupId, LinkTerms},
 };
 use ourspace_protocol::{
@@ -15,17 +15,17 @@ use ourspace_protocol::{
     dag::Cid,
     host::{
         Blob,
-        call::Reply,
-        community::{Action, FILE_BYTES, MAX_IDS, PAGE_BYTES, Rejection, Response, Summary, Watch},
+        community::{Access, Action, FILE_BYTES, MAX_IDS, PAGE_BYTES, Rejection, Response},
         invitation::Denial,
     },
     time::{MAX_MILLIS, Millis},
 };
-use ourspace_store::{
-    ChangeScope, CommunityRow, Private, Reader, Selection, StoreError, StoredEntry,
-};
+use ourspace_store::{ChangeScope, CommunityRow, Reader, Selection, StoreError, StoredEntry};
 
-use super::ledger::{Ledger, Signed};
+use super::{
+    ledger::{self, Ledger, Signed},
+    readers::Caller,
+};
 use crate::{home::Home, people::links::ManagedLink};
 
 type Result<T> = std::result::Result<T, StoreError>;
@@ -114,7 +114,7 @@ pub(crate) struct Uploads(Mutex<BTreeMap<String, Upload>>);
 pub(crate) struct Call<'a> {
     pub(crate) home: &'a Home,
     pub(crate) own: Account,
-    pub(crate) peer: &'a str,
+    pub(crate) caller: &'a Caller,
     pub(crate) now: Millis,
     pub(crate) uploads: &'a Uploads,
     /// Tests whether the community may grow.
@@ -123,67 +123,57 @@ pub(crate) struct Call<'a> {
     pub(crate) on_recent: &'a dyn Fn(&Ledger<'_, '_>, &[Entry]) -> Result<()>,
 }
 
-/// A community, if a peer may read it here.
-fn served(private: Private<'_>, id: GroupId, peer: &str) -> Result<Option<CommunityRow>> {
-    let Some(row) = private.community(id)? else {
-        return Ok(None);
-    };
-    let is_own = || Ok::<_, StoreError>(private.device_peers()?.iter().any(|(_, own)| own == peer));
-    Ok((row.is_served || is_own()?).then_some(row))
-}
-
-/// The summaries that differ from those that a peer knows. A peer with the same checksum has all that was written here.
-pub(crate) fn changed(
-    home: &Home,
-    peer: &str,
-    watches: &[Watch],
-) -> Result<Vec<([u8; 32], Summary)>> {
-    let reader = home.store().read()?;
-    let private = reader.private()?;
-    let mut all = Vec::new();
-    let mut delivered = Vec::new();
-    for watch in watches {
-        let mut summary = Summary::default();
-        if let Some(row) = served(private, GroupId(watch.id), peer)? {
-            summary = private.community_summary(&row)?;
-            let unsent = Selection::Local(row.delivered);
-            if row.sum == watch.sum && private.count_community_entries(&row, &unsent)? > 0 {
-                delivered.push(row);
-            }
-        }
-        all.extend((summary != watch.known).then_some((watch.id, summary)));
-    }
-    drop(reader);
-    for row in delivered {
-        home.store()
-            .write(|writer| writer.private().note_delivered(&row, row.last))?;
-    }
-    Ok(all)
-}
-
 impl Call<'_> {
-    pub(crate) fn answer(&self, id: GroupId, action: &Action) -> Result<Reply> {
+    fn access(&self, id: GroupId) -> Result<Option<(CommunityRow, Access)>> {
+        let reader = self.home.store().read()?;
+        let private = reader.private()?;
+        let Some(row) = private.community(id)? else {
+            return Ok(None);
+        };
+        let access = self
+            .caller
+            .access(private, &row, ledger::state(private, &row)?.as_deref())?;
+        Ok((access != Access::NotFound).then_some((row, access)))
+    }
+
+    /// Someone who may not read can still add entries, since those prove their own right.
+    pub(crate) fn answer(&self, id: GroupId, action: &Action) -> Result<Response> {
         let store = self.home.store();
-        let Some(row) = served(store.read()?.private()?, id, self.peer)? else {
-            return Ok(Reply::Denied(Denial::NotFound));
-        };
-        let rejection = match action {
-            Action::Put(payloads) => self.put(&row, payloads.clone())?,
-            Action::Join(payload) => match self.join(&row, payload.0.clone())? {
-                Some(denial) => return Ok(Reply::Denied(denial)),
-                None => None,
-            },
-            Action::WriteFile { cid, offset, bytes } => {
-                self.write_file(&row, *cid, *offset, &bytes.0)?
-            }
-            _ => None,
-        };
-        let response = Response {
+        let mut response = Response {
+            access: Access::NotFound,
             time: self.now,
-            rejection,
             ..Response::default()
         };
-        read(&store.read()?, id, action, response)
+        let Some((row, mut access)) = self.access(id)? else {
+            return Ok(response);
+        };
+        match (action, access) {
+            (Action::Put(payloads), _) => {
+                response.rejection = self.put(&row, payloads.clone(), access)?;
+                access = self
+                    .access(id)?
+                    .map_or(Access::NotFound, |(_, access)| access);
+            }
+            (Action::Join(payload), _) => response.denial = self.join(&row, payload.0.clone())?,
+            (Action::Ack(position), Access::Granted) if row.delivered < row.last => {
+                store.write(|writer| {
+                    writer
+                        .private()
+                        .note_delivered(&row, row.last.min(*position))
+                })?;
+            }
+            (Action::WriteFile { cid, offset, bytes }, Access::Granted) => {
+                response.rejection = self.write_file(&row, *cid, *offset, &bytes.0)?;
+            }
+            _ => {}
+        }
+        response.access = access;
+        let reader = store.read()?;
+        if access == Access::Granted {
+            return read(&reader, id, action, response);
+        }
+        response.entries = self.caller.grounds(reader.private()?, &row)?;
+        Ok(response)
     }
 
     fn edit<T: Default>(
@@ -202,7 +192,12 @@ impl Call<'_> {
         })
     }
 
-    fn put(&self, row: &CommunityRow, mut payloads: Vec<Blob>) -> Result<Option<Rejection>> {
+    pub(crate) fn put(
+        &self,
+        row: &CommunityRow,
+        mut payloads: Vec<Blob>,
+        access: Access,
+    ) -> Result<Option<Rejection>> {
         payloads.truncate(PAGE_ENTRIES);
         let reader = self.home.store().read()?;
         let (batch, invalid) = Signed::verify_new(reader.private()?, row, payloads)?;
@@ -223,6 +218,9 @@ impl Call<'_> {
                 .map(|one| one.id),
         );
         let rejection = self.edit(row, |ledger| {
+            if access != Access::Granted && !self.may_enter(ledger, &batch)? {
+                return Ok(Some(Rejection::Refused));
+            }
             let rejection = ledger.receive(batch)?;
             let mut shown = Vec::new();
             for id in recent {
@@ -239,6 +237,42 @@ impl Call<'_> {
             Ok(rejection)
         })?;
         Ok(rejection.or(invalid))
+    }
+
+    /// Whether an outsider's entries get past no link that has expired or is used up. The state alone would accept them.
+    fn may_enter(&self, ledger: &Ledger<'_, '_>, batch: &[Signed]) -> Result<bool> {
+        let Some(state) = &ledger.state else {
+            return Ok(true);
+        };
+        // A user who refills their mirror may send a key before its use.
+        let users = ledger.writer.private().community_users(&ledger.row)?;
+        if self
+            .caller
+            .grant
+            .as_ref()
+            .is_some_and(|grant| users.contains(&grant.account))
+        {
+            return Ok(true);
+        }
+        for Signed { entry, .. } in batch {
+            let terms = entry
+                .content
+                .pass
+                .and_then(|pass| state.links.get(&pass.link));
+            let Some(terms) = terms.filter(|_| !state.is_admitted(entry)) else {
+                continue;
+            };
+            let tag = member_tag(state.id, entry.author, entry.content.salt);
+            let uses = ledger.select(&Selection::Uses(terms.key))?;
+            if uses
+                .iter()
+                .all(|one| one.entry.content.body != Body::Use { tag })
+                && (terms.expires < self.now || uses.len() >= terms.limit() as usize)
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// Counts and stores a use in one transaction, so that a link admits no more people than it has uses.
@@ -309,7 +343,7 @@ impl Call<'_> {
             .unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, one| one.at.abs_diff(self.now) < UPLOAD_TIMEOUT);
         let earlier = all
-            .remove(self.peer)
+            .remove(&self.caller.peer)
             .filter(|one| one.cid == cid && offset > 0);
         let mut bytes = earlier.map(|one| one.bytes).unwrap_or_default();
         let is_last = part.len() < PAGE_BYTES;
@@ -324,7 +358,7 @@ impl Call<'_> {
             let at = self.now;
             all.len() < MAX_UPLOADS
                 && all
-                    .insert(self.peer.to_owned(), Upload { cid, bytes, at })
+                    .insert(self.caller.peer.clone(), Upload { cid, bytes, at })
                     .is_none()
         };
         Ok((!is_accepted).then_some(Rejection::Refused))
@@ -337,10 +371,13 @@ fn read(
     id: GroupId,
     action: &Action,
     mut response: Response,
-) -> Result<Reply> {
+) -> Result<Response> {
     let private = reader.private()?;
     let Some(row) = private.community(id)? else {
-        return Ok(Reply::Denied(Denial::NotFound));
+        return Ok(Response {
+            access: Access::NotFound,
+            ..response
+        });
     };
     let select = |selection| private.community_entries(&row, &selection, PAGE_ENTRIES);
     response.summary = private.community_summary(&row)?;
@@ -388,7 +425,7 @@ fn read(
         Action::ReadFile { cid, offset } => {
             response.data = read_file(reader, &row, *cid, *offset)?.map(Blob)
         }
-        Action::Put(_) | Action::Join(_) | Action::WriteFile { .. } => {}
+        Action::Put(_) | Action::Join(_) | Action::Ack(_) | Action::WriteFile { .. } => {}
     }
-    Ok(Reply::Community(response))
+    Ok(response)
 }

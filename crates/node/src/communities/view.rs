@@ -242,7 +242,7 @@ pub(crate) fn community(
         chats: Vec::new(),
         page: None,
         join_button: false,
-        state: standing(state.as_ref(), membership, own),
+        state: standing(state.as_deref(), membership, own),
         refusal: membership.denial,
         in_home: membership.shared.in_home,
         notifications: membership.shared.notifications,
@@ -279,9 +279,9 @@ pub(crate) fn community(
     };
     view.join_button = page::join_link(private, row, &state, now)?.is_some();
     view.moderators = moderators(&state);
-    view.banned = state.bans.into_keys().collect();
+    view.banned = state.bans.keys().copied().collect();
     view.picture = !state.picture.is_empty();
-    for (account, id) in state.pins {
+    for &(account, id) in &state.pins {
         let is_shown = private
             .item((account, id))?
             .is_some_and(|one| one.community() == Some(row.id));
@@ -292,10 +292,10 @@ pub(crate) fn community(
         name: one.name,
         link: one.link,
     };
-    view.chats = state.chats.into_iter().map(chat).collect();
-    view.rules = state.rules;
+    view.chats = state.chats.iter().cloned().map(chat).collect();
+    view.rules.clone_from(&state.rules);
     if !state.name.is_empty() {
-        view.name = state.name;
+        view.name.clone_from(&state.name);
     }
     Ok(view)
 }

@@ -1,20 +1,15 @@
 //! The exchange of a community's entries with one holder (spec 19.7).
 //!
-//! A device sends its own entries and reads the holder's log. Comparing checksums repairs all else: it fills a new
-//! mirror, carries entries from one holder to another, and exposes one that withholds.
+//! A device sends its own entries, and takes those that the holder pushes. It reads the log for any that it has missed.
 
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use ourspace_e2ee::{community::Entry, group::GroupId};
 use ourspace_protocol::{
     backoff::Backoff,
     host::{
         Blob, Refusal,
-        call::{AnonymousCall, Reply},
-        community::{Action, EntryId, MAX_IDS, Rejection, Response, STATE_BUCKET, Summary},
+        community::{Access, Action, Delivery, Rejection, Response, Summary, Update},
         invitation::Denial,
     },
     time::Millis,
@@ -23,6 +18,7 @@ use ourspace_store::{ChangeScope, CommunityRow, Selection, StoreError, StoredEnt
 
 use super::{
     peers::Holder,
+    push::SUMMARY_DELAY,
     retry::{Retry, Transfers},
 };
 use crate::{
@@ -31,10 +27,11 @@ use crate::{
         ledger::{Ledger, MAX_BYTES, Signed},
         membership::{Backfill, Membership},
         progress::{HolderState, Progress},
+        readers::Caller,
         serve::{PAGE_ENTRIES, page, payloads},
     },
     handle::Node,
-    hosting::{HostError, client::link_client::CALL_TIMEOUT},
+    hosting::{HostCall, HostError, client::link_client::CALL_TIMEOUT},
     publishing::clearance::Heard,
 };
 
@@ -44,6 +41,11 @@ pub(super) type Result<T> = std::result::Result<T, HostError>;
 const MAX_STEPS: usize = 20;
 /// The wait before checksums that differ are compared. Most differences are entries on their way.
 const COMPARE_DELAY: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_mins(10));
+/// The same at a holder that sends only summaries, and those late.
+const LATE_COMPARE_DELAY: Backoff =
+    Backoff::new(SUMMARY_DELAY.saturating_mul(2), Duration::from_mins(10));
+/// The wait before a joiner asks a holder again that lacks the link.
+const JOIN_RETRY: Millis = 5_000;
 /// The shortest time between two checks of what is to be signed without the user.
 const MAINTENANCE_INTERVAL: Millis = 2_000;
 /// How long the holder that supplies the history may pause before another takes over.
@@ -53,9 +55,14 @@ const BACKFILL_TIMEOUT: Millis = 15_000;
 #[derive(Debug, Default)]
 pub(super) struct Remote {
     pub(super) summary: Option<Summary>,
-    /// Whether the holder has said that it does not have the community.
-    pub(super) is_missing: bool,
-    comparison: Retry,
+    pub(super) access: Access,
+    /// Whether this device has answered a refusal with the user's keys.
+    has_introduced: bool,
+    /// Whether the checksums have been equal.
+    has_agreed: bool,
+    /// The log on this device after the last exchange.
+    pub(super) row: Option<CommunityRow>,
+    pub(super) comparison: Retry,
     /// When the community was last maintained after an agreement.
     maintained: Millis,
     pub(super) transfers: Transfers,
@@ -88,42 +95,92 @@ struct Stored {
 }
 
 impl Exchange<'_> {
+    /// Makes a call that needs access, unless it only adds an entry.
     pub(super) async fn call(&mut self, action: Action) -> Result<Response> {
-        let is_join = matches!(action, Action::Join(_));
-        let call = AnonymousCall::Community(self.id.0, action);
-        match self
+        let only_adds = matches!(action, Action::Join(_) | Action::Put(_));
+        let call = self
             .node
-            .call_mirror(&self.holder.address, &call, CALL_TIMEOUT)
-            .await?
-        {
-            Reply::Community(response) => {
-                self.remote.summary = Some(response.summary);
-                Ok(response)
-            }
-            Reply::Denied(denial) if is_join && denial != Denial::NotFound => {
-                self.node.home().write(|writer| {
-                    let deny =
-                        |one: &mut Membership| one.denial = one.joining.is_some().then_some(denial);
-                    Ok::<_, HostError>(Membership::update(writer.private(), self.id, deny)?)
-                })?;
-                self.node.refresh_clients();
-                Ok(Response::default())
-            }
-            reply => {
-                // A holder that lacks only the link has a summary, whose next change is worth another try.
-                self.remote.is_missing = matches!(reply, Reply::Denied(_));
-                self.remote.summary = self.remote.summary.filter(|_| is_join);
-                Err(Refusal::Other.into())
-            }
+            .communities()
+            .call_for(self.holder, self.id, action)?;
+        let call = HostCall::CallHolders {
+            holders: vec![(self.holder.address.clone(), call, CALL_TIMEOUT)],
+            timeout: CALL_TIMEOUT,
+        };
+        let mut responses: Vec<Option<Response>> = self.node.host_request(call).await?;
+        let mut response = responses.pop().flatten().ok_or(HostError::Unreachable)?;
+        self.note(&mut response)?;
+        match response.access {
+            Access::Granted => Ok(response),
+            Access::Refused if only_adds => Ok(response),
+            _ => Err(Refusal::Other.into()),
         }
+    }
+
+    /// Notes the holder's access and summary, and stores its grounds for a refusal.
+    pub(super) fn note(&mut self, response: &mut Response) -> Result<()> {
+        self.remote.access = response.access;
+        self.remote.summary = (response.access == Access::Granted).then_some(response.summary);
+        if response.access == Access::Refused && !response.entries.is_empty() {
+            let entries = std::mem::take(&mut response.entries);
+            self.commit(
+                Response {
+                    entries,
+                    ..Response::default()
+                },
+                |_| Ok(()),
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Takes in what the holder has pushed.
+    pub(super) fn receive(
+        &mut self,
+        Update {
+            after,
+            mut response,
+            ..
+        }: Update,
+    ) -> Result<()> {
+        let last = response.summary.last;
+        // A response may have overtaken it.
+        if response.access != Access::Granted
+            || self.remote.summary.is_none_or(|known| known.last <= last)
+        {
+            self.note(&mut response)?;
+        }
+        let Some((after, Stored { mut progress, .. })) = after.zip(self.load()?) else {
+            return Ok(());
+        };
+        if !progress.has_state || progress.read < after || progress.read >= last {
+            return Ok(());
+        }
+        progress.read = last;
+        self.commit(response, |ledger| self.save(ledger, progress))
+    }
+
+    pub(super) fn row(&self) -> Result<Option<CommunityRow>> {
+        Ok(self
+            .node
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .community(self.id)?)
     }
 
     fn load(&self) -> Result<Option<Stored>> {
         let reader = self.node.home().store().read()?;
         let private = reader.private()?;
-        let membership = private
-            .document::<Membership>(&self.id.0)?
-            .filter(|one| one.denial.is_none());
+        let membership = match self.holder.is_peer_of_mirror {
+            true => Some(Membership {
+                backfill: None,
+                ..Membership::new(self.id, "", 0)
+            }),
+            false => private
+                .document::<Membership>(&self.id.0)?
+                .filter(|one| one.denial.is_none()),
+        };
         let Some((membership, row)) = membership.zip(private.community(self.id)?) else {
             return Ok(None);
         };
@@ -149,10 +206,22 @@ impl Exchange<'_> {
     /// Stores the entries of a response, and then runs a job in the same transaction.
     pub(super) fn commit(
         &self,
-        response: Response,
+        mut response: Response,
         job: impl FnOnce(&Ledger<'_, '_>) -> std::result::Result<(), StoreError>,
     ) -> Result<()> {
         let home = self.node.home();
+        if self.holder.is_peer_of_mirror
+            && let Some(row) = self.row()?
+        {
+            let caller = Caller {
+                peer: self.holder.address.peer.clone(),
+                grant: None,
+            };
+            let entries = std::mem::take(&mut response.entries);
+            self.node
+                .communities()
+                .as_holder(&caller, |own| own.put(&row, entries, Access::Granted))?;
+        }
         let batch = {
             let reader = home.store().read()?;
             let private = reader.private()?;
@@ -191,11 +260,17 @@ impl Exchange<'_> {
 
     pub(super) async fn run_until(&mut self, is_done: &impl Fn() -> bool) -> Result<()> {
         for _ in 0..MAX_STEPS {
-            let Some(stored) = self.load()?.filter(|_| !self.remote.is_missing) else {
+            let Some(stored) = self
+                .load()?
+                .filter(|_| self.remote.access != Access::NotFound)
+            else {
                 return Ok(());
             };
-            if !self.step(stored).await? || is_done() {
-                return Ok(());
+            match self.step(stored).await {
+                // The next step deals with a refusal.
+                Err(HostError::Refused(_)) if self.remote.access != Access::Granted => {}
+                Ok(true) if !is_done() => {}
+                result => return result.map(drop),
             }
         }
         *self.wake = Some(0);
@@ -213,10 +288,24 @@ impl Exchange<'_> {
         let summary = self.remote.summary;
         if let Some(entry) = membership.joining {
             self.join(entry).await?;
+        } else if self.remote.access == Access::Refused {
+            match (
+                self.remote.has_introduced || self.holder.is_peer_of_mirror,
+                unsent.is_empty(),
+            ) {
+                (false, _) => self.introduce().await?,
+                (true, false) => self.send(&row, progress, unsent).await?,
+                (true, true) => return Ok(false),
+            }
         } else if membership.keys.owes_key && progress.has_state {
             self.node.communities().introduce(self.id)?;
-        } else if summary.is_some_and(|one| one.sum == row.sum && row.sum != 0) {
+        } else if summary.is_none() && progress.has_state {
+            self.call(Action::Get(Blob::default())).await?;
+        } else if let Some(summary) = summary.filter(|one| one.sum == row.sum && row.sum != 0) {
             self.agree(&membership, &row, progress, !unsent.is_empty())?;
+            if summary.wants_ack {
+                self.call(Action::Ack(summary.last)).await?;
+            }
             return self.maintain();
         } else if self.remote.is_new_holder(&row) {
             self.compare(&row).await?;
@@ -229,11 +318,7 @@ impl Exchange<'_> {
             .filter(|_| summary.is_some_and(|one| one.sum != 0))
         {
             return self.read_history(&row, backfill).await;
-        } else if self
-            .remote
-            .comparison
-            .is_due(COMPARE_DELAY, self.node.now(), self.wake)
-        {
+        } else if self.is_comparison_due() {
             self.compare(&row).await?;
             // An entry that the holder refuses must not hold up new keys.
             self.maintain()?;
@@ -241,6 +326,19 @@ impl Exchange<'_> {
             return Ok(false);
         }
         Ok(true)
+    }
+
+    fn is_comparison_due(&mut self) -> bool {
+        let is_late = self.remote.has_agreed
+            && self.holder.deliveries.get(&self.id) == Some(&Delivery::Summaries);
+        let delay = if is_late {
+            LATE_COMPARE_DELAY
+        } else {
+            COMPARE_DELAY
+        };
+        self.remote
+            .comparison
+            .is_due(delay, self.node.now(), self.wake)
     }
 
     /// Fetches what is `wanted` of the entries behind the holder's summary, and returns how far that has come.
@@ -276,15 +374,31 @@ impl Exchange<'_> {
     }
 
     async fn join(&mut self, entry: Blob) -> Result<()> {
-        if self.remote.summary.is_none() {
-            self.call(Action::Get(Blob::default())).await?;
+        let denial = self.call(Action::Join(entry)).await?.denial;
+        if denial == Some(Denial::NotFound) {
+            // The holder lacks the link so far.
+            *self.wake = Some(self.node.now() + JOIN_RETRY);
+            self.remote.access = Access::NotFound;
+            return Ok(());
         }
-        let response = self.call(Action::Join(entry)).await?;
-        self.commit(response, |ledger| {
+        self.remote.has_introduced = false;
+        self.commit(Response::default(), |ledger| {
             ledger.writer.set_scope(ChangeScope::Any);
-            let admit = |one: &mut Membership| drop(one.joining.take_if(|_| one.denial.is_none()));
-            Membership::update(ledger.writer.private(), self.id, admit)
-        })
+            Membership::update(ledger.writer.private(), self.id, |one| match denial {
+                Some(_) => one.denial = one.joining.as_ref().and(denial),
+                None => drop(one.joining.take_if(|_| one.denial.is_none())),
+            })
+        })?;
+        self.node.refresh_clients();
+        Ok(())
+    }
+
+    /// Shows a holder of a private log that the user is a member.
+    async fn introduce(&mut self) -> Result<()> {
+        self.remote.has_introduced = true;
+        let keys = self.node.communities().introduction(self.id);
+        let keys = keys.map_err(|error| HostError::Other(error.to_string()))?;
+        self.call(Action::Put(keys)).await.map(drop)
     }
 
     /// Notes that both sides have the same entries.
@@ -296,10 +410,11 @@ impl Exchange<'_> {
         has_unsent: bool,
     ) -> Result<()> {
         self.remote.comparison = Retry::default();
+        self.remote.has_agreed = true;
         let progress = Progress {
             read: self.remote.summary.unwrap_or_default().last,
             has_state: true,
-            sent: row.last,
+            sent: if has_unsent { row.last } else { old.sent },
             // Another holder may have passed on the entries, but not their files.
             owes_files: (old.owes_files || has_unsent)
                 && self.remote.summary.is_some_and(|one| one.missing > 0),
@@ -321,7 +436,14 @@ impl Exchange<'_> {
     /// Signs what is due once this device has the holder's entries. Returns whether it has any to send.
     fn maintain(&mut self) -> Result<bool> {
         let now = self.node.now();
-        if self.remote.maintained.abs_diff(now) < MAINTENANCE_INTERVAL {
+        if self.holder.is_peer_of_mirror {
+            return Ok(false);
+        } else if self.remote.maintained.abs_diff(now) < MAINTENANCE_INTERVAL {
+            *self.wake = Some(
+                self.wake
+                    .unwrap_or(Millis::MAX)
+                    .min(now + MAINTENANCE_INTERVAL),
+            );
             return Ok(false);
         }
         self.remote.maintained = now;
@@ -406,85 +528,5 @@ impl Exchange<'_> {
             Membership::update(ledger.writer.private(), self.id, advance)
         })?;
         Ok(true)
-    }
-
-    /// Exchanges the entries that one side lacks, bucket by bucket. The state comes first, since it judges the rest.
-    async fn compare(&mut self, row: &CommunityRow) -> Result<()> {
-        let store = self.node.home().store();
-        let before = (Some(row.sum), self.remote.summary);
-        let theirs = self.call(Action::Buckets {}).await?.sums;
-        let ours = store.read()?.private()?.community_sums(row)?;
-        for (bucket, (theirs, ours)) in (0..=STATE_BUCKET).rev().zip(theirs.iter().zip(&ours).rev())
-        {
-            if theirs == ours {
-                continue;
-            }
-            let listed = match theirs {
-                0 => Blob::default(),
-                _ => self
-                    .call(Action::Ids(bucket))
-                    .await?
-                    .data
-                    .unwrap_or_default(),
-            };
-            let mut wanted: Vec<EntryId> = listed
-                .0
-                .as_chunks()
-                .0
-                .iter()
-                .take(MAX_IDS)
-                .copied()
-                .collect();
-            let mut offered = store
-                .read()?
-                .private()?
-                .community_ids(row, bucket, MAX_IDS)?;
-            let listed = BTreeSet::from_iter(wanted.iter().copied());
-            let stored = BTreeSet::from_iter(offered.iter().copied());
-            wanted.retain(|id| !stored.contains(id));
-            offered.retain(|id| !listed.contains(id));
-            self.fetch(&wanted).await?;
-            self.offer(row, &offered).await?;
-        }
-        let after = (
-            self.load()?.map(|stored| stored.row.sum),
-            self.remote.summary,
-        );
-        self.remote.comparison.finish(after != before);
-        Ok(())
-    }
-
-    async fn fetch(&mut self, mut ids: &[EntryId]) -> Result<()> {
-        while !ids.is_empty() {
-            let some = ids.iter().take(PAGE_ENTRIES).flatten().copied();
-            let response = self.call(Action::Get(Blob(some.collect()))).await?;
-            let done = usize::try_from(response.next).unwrap_or(usize::MAX);
-            ids = ids.get(done..).filter(|_| done > 0).unwrap_or_default();
-            self.commit(response, |_| Ok(()))?;
-        }
-        Ok(())
-    }
-
-    async fn offer(&mut self, row: &CommunityRow, ids: &[EntryId]) -> Result<()> {
-        for some in ids.chunks(PAGE_ENTRIES) {
-            let mut all = Vec::new();
-            {
-                let reader = self.node.home().store().read()?;
-                for id in some {
-                    all.extend(
-                        reader
-                            .private()?
-                            .community_entries(row, &Selection::Id(*id), 1)?,
-                    );
-                }
-            }
-            while !all.is_empty() {
-                let first = page(all.clone());
-                all.drain(..first.len().max(1));
-                self.call(Action::Put(payloads(first))).await?;
-                self.remote.transfers.has_sent = true;
-            }
-        }
-        Ok(())
     }
 }

@@ -22,7 +22,6 @@ use crate::{
         serve::{read_file, store_file},
     },
     handle::Communities,
-    home::disk,
 };
 
 /// The wait before a device uploads the files of others. Their authors go first.
@@ -34,16 +33,6 @@ const MAX_DOWNLOADS: usize = 8;
 const EVICTION_BYTES: u64 = MAX_BYTES / 4 * 3;
 
 impl Exchange<'_> {
-    fn row(&self) -> Result<Option<CommunityRow>> {
-        Ok(self
-            .node
-            .home()
-            .store()
-            .read()?
-            .private()?
-            .community(self.id)?)
-    }
-
     /// Uploads the files that the holder lacks. A computer also downloads, so that it can fill a new mirror.
     pub(super) async fn transfer_files(&mut self) -> Result<()> {
         let Some((summary, row)) = self.remote.summary.zip(self.row()?) else {
@@ -68,7 +57,7 @@ impl Exchange<'_> {
         if IN_BROWSER {
             return self.evict_files(&row);
         }
-        if row.bytes > MAX_BYTES / 2 || disk::is_full(self.node.home().path()) {
+        if row.bytes > MAX_BYTES / 2 || !self.node.communities().has_space(&row)? {
             return Ok(());
         }
         let transfers = &mut self.remote.transfers;

@@ -7,8 +7,7 @@ use ourspace_protocol::{
     account::Account,
     host::{
         Blob,
-        call::{AnonymousCall, Reply},
-        community::Action,
+        community::{Access, Action, Response},
     },
 };
 use ourspace_store::Selection;
@@ -96,18 +95,22 @@ impl Communities<'_> {
         let mut least = Heard::Everything;
         let mut has_source = false;
         for (holder, reply) in holders.iter().zip(replies) {
-            let mut remote = Remote::default();
-            remote.summary = match reply {
-                Some(Reply::Community(it)) if it.summary.sum != 0 => Some(it.summary),
-                _ => continue,
+            let Some(mut reply) = reply else {
+                continue;
             };
             let mut exchange = Exchange {
                 node: self.0,
                 holder,
                 id,
-                remote: &mut remote,
+                remote: &mut Remote::default(),
                 wake: &mut None,
             };
+            if exchange.note(&mut reply).is_err()
+                || reply.access != Access::Granted
+                || reply.summary.sum == 0
+            {
+                continue;
+            }
             match Box::pin(exchange.hear(wanted, deadline)).await {
                 Ok(heard) if is_source(holder, targets) => {
                     least = least.min(heard);
@@ -123,11 +126,14 @@ impl Communities<'_> {
         }
     }
 
-    async fn ask_for_summaries(self, id: GroupId, all: &[Holder]) -> Result<Vec<Option<Reply>>> {
+    async fn ask_for_summaries(self, id: GroupId, all: &[Holder]) -> Result<Vec<Option<Response>>> {
         let connected = self.connected_peers();
         let is_starting = self.0.daemon().events().is_some() && self.0.home().uptime() < STARTUP;
         let mut holders = Vec::new();
-        for Holder { address, .. } in all {
+        for holder @ Holder { address, .. } in all {
+            let Ok(call) = self.call_for(holder, id, Action::Get(Blob::default())) else {
+                return Ok(Vec::new());
+            };
             let reader = self.0.home().store().read()?;
             let was_reached = HolderState::load(reader.private()?, &address.peer)?.is_reachable;
             let patience = match was_reached || connected.contains(&address.peer) {
@@ -135,11 +141,10 @@ impl Communities<'_> {
                 false if is_starting => DIAL_TIMEOUT,
                 false => Duration::ZERO,
             };
-            holders.push((address.clone(), patience));
+            holders.push((address.clone(), call, patience));
         }
         let call = HostCall::CallHolders {
             holders,
-            request: Blob(AnonymousCall::Community(id.0, Action::Get(Blob::default())).encode()),
             timeout: ANSWER_TIMEOUT,
         };
         Ok(self.0.host_request(call).await.unwrap_or_default())

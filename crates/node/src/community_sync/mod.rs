@@ -5,14 +5,18 @@
 //! sync       the session with one of those
 //! exchange   the exchange of one community's entries in it
 //! hear       asks all of them before something is encrypted, or someone is shut out
+//! compare    the repair of differences
 //! files      the exchange of files
 //! serve      the answers to other devices
+//! push       the updates for those that have subscribed
 //! ```
 
+mod compare;
 mod exchange;
 mod files;
 mod hear;
 pub(crate) mod peers;
+pub(crate) mod push;
 mod retry;
 mod serve;
 pub(crate) mod sync;

@@ -4,7 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::group::GroupId;
 use ourspace_platform::IN_BROWSER;
-use ourspace_protocol::{account::Account, host::Refusal};
+use ourspace_protocol::{
+    account::Account,
+    host::{
+        Refusal,
+        community::{Delivery, Rejection},
+    },
+};
 use ourspace_store::StoreError;
 
 use crate::{
@@ -25,8 +31,17 @@ pub(crate) struct Holder {
     pub(crate) account: Option<Account>,
     /// The member who has announced it, if it is neither in the user's link nor their own.
     pub(crate) announcer: Option<Account>,
+    /// Whether this node is a mirror itself, which has no memberships.
+    pub(crate) is_peer_of_mirror: bool,
     pub(crate) communities: BTreeSet<GroupId>,
+    /// Those that the user reads as a member.
+    pub(crate) private: BTreeSet<GroupId>,
+    /// What it is to push. For its other communities it only stands by.
+    pub(crate) deliveries: BTreeMap<GroupId, Delivery>,
 }
+
+/// The most other mirrors that a mirror subscribes to.
+const MAX_MIRRORS: usize = 128;
 
 fn holder<'m>(all: &'m mut BTreeMap<String, Holder>, peer: &str) -> &'m mut Holder {
     all.entry(peer.to_owned()).or_insert_with(|| Holder {
@@ -38,7 +53,10 @@ fn holder<'m>(all: &'m mut BTreeMap<String, Holder>, peer: &str) -> &'m mut Hold
         is_own: false,
         account: None,
         announcer: None,
+        is_peer_of_mirror: false,
         communities: BTreeSet::new(),
+        private: BTreeSet::new(),
+        deliveries: BTreeMap::new(),
     })
 }
 
@@ -59,7 +77,7 @@ impl Communities<'_> {
             }
             let row = private.community(one.id)?;
             let state = row.map_or(Ok(None), |row| ledger::state(private, &row))?;
-            for announced in state.iter().flat_map(holders::announced) {
+            for announced in state.as_deref().into_iter().flat_map(holders::announced) {
                 // The browser app reaches only mirrors.
                 if !IN_BROWSER || !announced.addresses.is_empty() {
                     let holder = holder(&mut all, announced.peer);
@@ -105,12 +123,86 @@ impl Communities<'_> {
             }
         }
         drop(reader);
+        let private = BTreeSet::from_iter(
+            memberships
+                .iter()
+                .filter(|one| one.shared.is_private)
+                .map(|one| one.id),
+        );
+        all.values_mut()
+            .for_each(|one| one.private = &one.communities & &private);
+        Ok(self.without_self(all))
+    }
+
+    fn without_self(self, mut all: BTreeMap<String, Holder>) -> BTreeMap<String, Holder> {
         if !all.is_empty()
             && let Ok(own) = self.0.host_call::<NodeAddresses>(HostCall::Addresses)
         {
             all.remove(&own.peer);
         }
+        all
+    }
+
+    /// The holders, each with what it is to push.
+    ///
+    /// Of those that have worked, the best pushes a log's entries and the second its summaries. The others stand by,
+    /// unless this node is a holder too, which has to stay in step with all.
+    pub(crate) fn subscriptions(self) -> Result<BTreeMap<String, Holder>> {
+        if self.0.home().is_mirror_only()? {
+            return self.other_mirrors();
+        }
+        let mut all = self.holders(None)?;
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let mut ranked = Vec::from_iter(all.values_mut());
+        ranked.sort_by_key(|one| (!one.is_own, one.account.is_some()));
+        let mut working: BTreeMap<GroupId, usize> = BTreeMap::new();
+        for holder in &mut ranked {
+            let known = HolderState::load(private, &holder.address.peer)?;
+            for &id in &holder.communities {
+                let has_worked = known.is_reachable
+                    && (known.progress.get(&id)).is_some_and(|one| {
+                        one.has_state && one.rejection != Some(Rejection::Dropped)
+                    });
+                let rank = has_worked
+                    .then(|| *working.entry(id).and_modify(|rank| *rank += 1).or_default());
+                let delivery = match rank {
+                    Some(0) => Delivery::Entries,
+                    Some(2..)
+                        if !holder.is_own
+                            && private.community(id)?.is_none_or(|row| !row.is_served) =>
+                    {
+                        continue;
+                    }
+                    _ => Delivery::Summaries,
+                };
+                holder.deliveries.insert(id, delivery);
+            }
+        }
         Ok(all)
+    }
+
+    /// On a mirror: the other mirrors that its communities' members have announced. Each pushes all entries.
+    fn other_mirrors(self) -> Result<BTreeMap<String, Holder>> {
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let mut all = BTreeMap::new();
+        for row in private.communities()? {
+            let state = ledger::state(private, &row)?;
+            for one in state.as_deref().into_iter().flat_map(holders::announced) {
+                if !one.addresses.is_empty()
+                    && (all.len() < MAX_MIRRORS || all.contains_key(one.peer))
+                {
+                    let holder = holder(&mut all, one.peer);
+                    holder.address.reported = one.addresses.to_vec();
+                    holder.is_peer_of_mirror = true;
+                    holder.communities.insert(row.id);
+                    holder.deliveries.insert(row.id, Delivery::Entries);
+                }
+            }
+        }
+        drop(reader);
+        Ok(self.without_self(all))
     }
 
     /// The holders of one community, the most promising first.
@@ -151,7 +243,7 @@ impl Communities<'_> {
         let row = private.community(id)?;
         let state = row.map_or(Ok(None), |row| ledger::state(private, &row))?;
         let mut all = Vec::new();
-        for one in state.iter().flat_map(holders::announced) {
+        for one in state.as_deref().into_iter().flat_map(holders::announced) {
             if HolderState::load(private, one.peer)?.is_reachable {
                 all.extend(one.addresses.first().cloned());
             }

@@ -1,62 +1,59 @@
 //! The answers to other devices' calls about communities.
 
 use ourspace_e2ee::group::GroupId;
-use ourspace_protocol::host::{
-    Refusal,
-    call::Reply,
-    community::{Action, CommunityId, Watch},
-};
+use ourspace_protocol::host::community::{Action, Call, Response};
 use ourspace_store::{CommunityRow, StoreError};
 
 use crate::{
-    communities::{
-        ledger::MAX_BYTES,
-        serve::{self, Call},
-    },
+    communities::{ledger::MAX_BYTES, readers::Caller, serve},
     handle::Communities,
     home::disk,
-    hosting,
+    hosting::server::{alert_queue, communities},
 };
 
 impl Communities<'_> {
-    /// The encoded reply to a peer's call.
+    /// The response to a call; `None` if the store fails. `peers` are the IDs of the caller and of this node.
     #[must_use]
-    pub fn serve(self, peer: &str, id: CommunityId, action: &Action) -> Vec<u8> {
-        let home = self.0.home();
-        let has_space = |row: &CommunityRow| match home.is_mirror_only()? {
-            true => hosting::server::communities::has_space(home, row),
-            false => Ok(row.bytes < MAX_BYTES && !disk::is_full(home.path())),
-        };
-        let call = Call {
-            home,
-            own: self.0.account(),
-            peer,
-            now: self.0.now(),
-            uploads: &self.0.uploads,
-            has_space: &has_space,
-            on_recent: &|ledger, new| {
-                hosting::server::alert_queue::check_community(
-                    ledger.writer,
-                    &ledger.row,
-                    new,
-                    ledger.now,
-                )
-            },
-        };
-        let reply = call.answer(GroupId(id), action).unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not answer a call about a community");
-            Reply::Failed(Refusal::Other)
+    pub fn serve(self, peers: (&str, &str), call: &Call) -> Option<Response> {
+        let caller = Caller::new(peers, call.proof.as_ref());
+        let response = self.as_holder(&caller, |holder| {
+            holder.answer(GroupId(call.id), &call.action)
         });
-        if matches!((action, &reply), (Action::Put(_), Reply::Community(_))) {
+        if matches!(call.action, Action::Put(_) | Action::Ack(_)) {
             self.0.refresh_clients();
         }
-        serde_json::to_vec(&reply).unwrap_or_default()
+        response
+            .inspect_err(
+                |error| tracing::warn!(%error, "could not answer a call about a community"),
+            )
+            .ok()
     }
 
-    /// The reply to a peer's watch, if one of its communities has changed.
-    pub fn serve_watch(self, peer: &str, watches: &[Watch]) -> Result<Option<Vec<u8>>, StoreError> {
-        let changed = serve::changed(self.0.home(), peer, watches)?;
-        let reply = (!changed.is_empty()).then_some(Reply::Summaries(changed));
-        Ok(reply.and_then(|reply| serde_json::to_vec(&reply).ok()))
+    /// Whether a community may grow here.
+    pub(super) fn has_space(self, row: &CommunityRow) -> Result<bool, StoreError> {
+        let home = self.0.home();
+        match home.is_mirror_only()? {
+            true => communities::has_space(home, row),
+            false => Ok(row.bytes < MAX_BYTES && !disk::is_full(home.path())),
+        }
+    }
+
+    /// Runs a job with a holder's quotas and alerts.
+    pub(super) fn as_holder<T>(
+        self,
+        caller: &Caller,
+        job: impl FnOnce(&serve::Call<'_>) -> T,
+    ) -> T {
+        job(&serve::Call {
+            home: self.0.home(),
+            own: self.0.account(),
+            caller,
+            now: self.0.now(),
+            uploads: &self.0.uploads,
+            has_space: &|row| self.has_space(row),
+            on_recent: &|ledger, new| {
+                alert_queue::check_community(ledger.writer, &ledger.row, new, ledger.now)
+            },
+        })
     }
 }

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{
     host::{
-        Refusal,
-        call::{AnonymousCall, Reply, SignedCall},
-        community::{Rejection, Summary, Watch},
+        Blob,
+        call::SignedCall,
+        community::{self, Access, Action, Call, Proof, Rejection, Subscription, Update},
     },
     time::Millis,
 };
@@ -22,7 +22,8 @@ use crate::{
         progress::{HolderState, Progress},
     },
     handle::Communities,
-    hosting::{HostError, client::link_client::CALL_TIMEOUT},
+    hosting::{HostCall, HostError, NodeAddresses, client::link_client::CALL_TIMEOUT},
+    identity::Identity,
 };
 
 /// A device's exchange with one holder.
@@ -30,6 +31,8 @@ use crate::{
 pub(crate) struct Session {
     pub(crate) holder: Holder,
     remotes: BTreeMap<GroupId, Remote>,
+    /// What the holder has pushed since the last round.
+    updates: Vec<Update>,
     /// When there is more to do, if nothing changes before.
     pub(crate) wake: Option<Millis>,
 }
@@ -39,25 +42,25 @@ impl Session {
         Self {
             holder,
             remotes: BTreeMap::new(),
+            updates: Vec::new(),
             wake: None,
         }
     }
 
-    /// Takes in the answer to a watch.
-    pub(crate) fn note(&mut self, changed: Vec<([u8; 32], Summary)>) {
-        for (id, summary) in changed {
-            if let Some(remote) = self.remotes.get_mut(&GroupId(id)) {
-                remote.summary = Some(summary);
-                remote.is_missing = false;
-            }
-        }
+    /// Takes in a frame of the holder's stream.
+    pub(crate) fn note(&mut self, frame: &[u8]) {
+        self.updates
+            .extend(community::decode::<Vec<Update>>(frame).unwrap_or_default());
     }
 }
 
 impl Communities<'_> {
-    /// Does all that is due with a holder, and returns what to watch there.
-    pub(crate) async fn sync(self, session: &mut Session) -> Result<Vec<Watch>> {
-        let result = self.try_sync(session).await;
+    /// Does what is due with a holder. Only a full round looks at the logs that have changed on neither side.
+    pub(crate) async fn sync(self, session: &mut Session, is_full: bool) -> Result<()> {
+        let result = self.try_sync(session, is_full).await;
+        if result.is_ok() && !is_full {
+            return result;
+        }
         let store = self.0.home().store();
         let peer = &session.holder.address.peer;
         let is_reachable = !matches!(result, Err(HostError::Unreachable));
@@ -71,29 +74,28 @@ impl Communities<'_> {
             self.0.refresh_clients();
         }
         if result.is_err() {
-            session
-                .remotes
-                .values_mut()
-                .for_each(|one| one.summary = None);
+            session.remotes.clear();
         }
         result
     }
 
-    async fn try_sync(self, session: &mut Session) -> Result<Vec<Watch>> {
+    async fn try_sync(self, session: &mut Session, is_full: bool) -> Result<()> {
         let Session {
             holder,
             remotes,
+            updates,
             wake,
         } = session;
-        *wake = None;
-        remotes.retain(|id, _| holder.communities.contains(id));
-        if holder.is_own && self.have_kept(holder, remotes).await? {
-            remotes
-                .values_mut()
-                .for_each(|one| *one = Remote::default());
+        let mut updates = std::mem::take(updates);
+        if is_full {
+            *wake = None;
+            remotes.retain(|id, _| holder.deliveries.contains_key(id));
+            if holder.is_own && self.have_kept(holder, remotes).await? {
+                remotes.clear();
+                updates.clear();
+            }
         }
-        let mut watches = Vec::new();
-        for &id in &holder.communities {
+        for &id in holder.deliveries.keys() {
             let mut exchange = Exchange {
                 node: self.0,
                 holder,
@@ -101,22 +103,65 @@ impl Communities<'_> {
                 remote: remotes.entry(id).or_default(),
                 wake,
             };
-            let result = match exchange.run_until(&|| false).await {
-                Ok(()) if !exchange.remote.is_missing => exchange.transfer_files().await,
-                result => result,
-            };
-            match result {
-                Err(_) if exchange.remote.is_missing => self.note_dropped(holder, id)?,
+            let pushed = Vec::from_iter(updates.extract_if(.., |one| one.id == id.0));
+            if !is_full && pushed.is_empty() && exchange.row()? == exchange.remote.row {
+                continue;
+            }
+            pushed
+                .into_iter()
+                .try_for_each(|one| exchange.receive(one))?;
+            // An entry that is stored from here on causes another exchange.
+            exchange.remote.row = exchange.row()?;
+            exchange.run_until(&|| false).await?;
+            match exchange.transfer_files().await {
+                _ if exchange.remote.access == Access::NotFound => self.note_dropped(holder, id)?,
+                Err(_) if exchange.remote.access == Access::Refused => {}
                 result => result?,
             }
-            let row = self.0.home().store().read()?.private()?.community(id)?;
-            watches.extend(row.map(|row| Watch {
-                id: id.0,
-                known: exchange.remote.summary.unwrap_or_default(),
-                sum: row.sum,
-            }));
         }
-        Ok(watches)
+        Ok(())
+    }
+
+    /// The proof for a holder, if one of some logs is private. Nothing names someone who reads only public ones.
+    fn proof_for(
+        self,
+        holder: &Holder,
+        mut ids: impl Iterator<Item = GroupId>,
+    ) -> Result<Option<Proof>> {
+        if !ids.any(|id| holder.private.contains(&id)) {
+            return Ok(None);
+        }
+        let own: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        let Identity { device, grant, .. } = Identity::load(self.0.home())?;
+        let peers = (own.peer.as_str(), holder.address.peer.as_str());
+        Ok(Some(Proof::sign(grant.get(), peers, |digest| {
+            device.sign_digest(digest)
+        })))
+    }
+
+    /// An encoded call.
+    pub(super) fn call_for(self, holder: &Holder, id: GroupId, action: Action) -> Result<Blob> {
+        let proof = self.proof_for(holder, [id].into_iter())?;
+        Ok(Blob(
+            Call {
+                id: id.0,
+                proof,
+                action,
+            }
+            .encode(),
+        ))
+    }
+
+    /// The encoded request for a holder's stream.
+    pub(crate) fn subscription(self, holder: &Holder) -> Result<Vec<u8>> {
+        Ok(community::encode(&Subscription {
+            proof: self.proof_for(holder, holder.deliveries.keys().copied())?,
+            logs: holder
+                .deliveries
+                .iter()
+                .map(|(id, delivery)| (id.0, *delivery))
+                .collect(),
+        }))
     }
 
     /// Notes that a holder no longer has a community that this device has synced with it.
@@ -152,7 +197,11 @@ impl Communities<'_> {
         wanted.retain(|one| one.joining.is_none() && one.denial.is_none());
         let wanted = BTreeSet::from_iter(wanted.into_iter().map(|one| one.id));
         // A restored or copied data directory may be another device by now, so each session says it once.
-        let is_lost = |id| remotes.get(id).is_none_or(|one| one.is_missing);
+        let is_lost = |id| {
+            remotes
+                .get(id)
+                .is_none_or(|one| one.access == Access::NotFound)
+        };
         if kept == wanted && !wanted.iter().any(is_lost) {
             return Ok(false);
         }
@@ -168,23 +217,6 @@ impl Communities<'_> {
             })?;
         }
         Ok(true)
-    }
-
-    /// Waits until a watched community changes, or the holder ends the wait.
-    pub(crate) async fn watch(
-        self,
-        holder: &Holder,
-        watches: Vec<Watch>,
-    ) -> Result<Vec<([u8; 32], Summary)>> {
-        let call = AnonymousCall::WatchCommunities(watches);
-        match self
-            .0
-            .call_mirror(&holder.address, &call, 3 * CALL_TIMEOUT)
-            .await?
-        {
-            Reply::Summaries(all) => Ok(all),
-            _ => Err(Refusal::Other.into()),
-        }
     }
 
     /// Has the user's mirrors keep a community, and sends them what this device has written in it.

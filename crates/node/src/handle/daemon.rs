@@ -14,7 +14,7 @@ use ourspace_protocol::{
 use crate::{
     account::access::Listeners,
     home::{autostart::Autostart, health::ServiceHealth},
-    hosting::{HostCall, HostError},
+    hosting::{HostCall, HostError, MirrorAddress},
     messages::{CallError, ChatStatus, Messenger},
     people::{
         contacts::{ContactError, Identifier, SearchState, Sighting},
@@ -227,6 +227,15 @@ pub trait Daemon: Send + Sync + 'static {
     /// [`HostError::NotRunning`].
     fn host_call(&self, _call: HostCall) -> Result<serde_json::Value, HostError> {
         Err(HostError::NotRunning)
+    }
+
+    /// Opens a holder's stream of frames. The channel closes when that ends or fails.
+    fn subscribe(
+        &self,
+        _holder: MirrorAddress,
+        _request: Vec<u8>,
+    ) -> BoxFuture<'_, tokio::sync::mpsc::Receiver<Vec<u8>>> {
+        Box::pin(async { tokio::sync::mpsc::channel(1).1 })
     }
 
     /// Sends a request to a mirror from a daemon without threads, which cannot block. Once the future has been polled, the

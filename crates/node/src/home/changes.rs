@@ -225,6 +225,17 @@ impl Watcher {
         Self { debounce, ..self }
     }
 
+    /// Wakes at once after each change. Its minimum interval then only paces the polling of an unmonitored store.
+    #[must_use]
+    pub(crate) fn immediate(self) -> Self {
+        Self {
+            debounce: Duration::ZERO,
+            min_interval: Duration::ZERO,
+            earliest: Instant::now(),
+            ..self
+        }
+    }
+
     /// Sleeps through commits that only send or receive messages.
     #[must_use]
     pub fn ignoring_messages(self) -> Self {

@@ -54,11 +54,10 @@ pub enum HostCall {
         request: Blob,
         timeout: Duration,
     },
-    /// Sends an encoded call about a community to several holders at once, and returns each one's reply or null. Once
+    /// Sends encoded calls about a community to several holders at once, and returns each one's response or null. Once
     /// one that has the community has replied, each of the others gets only the time beside it.
     CallHolders {
-        holders: Vec<(MirrorAddress, Duration)>,
-        request: Blob,
+        holders: Vec<(MirrorAddress, Blob, Duration)>,
         timeout: Duration,
     },
     /// Returns the small file at a URL that the user has supplied, as a `Blob`.

@@ -232,7 +232,7 @@ impl Invitations<'_> {
             .community(id)?
             .map_or(Ok(None), |row| ledger::state(private, &row))?;
         let key = state
-            .and_then(|state| state.join_button)
+            .and_then(|state| state.join_button.clone())
             .map(|(key, _)| key);
         let mut all = private.documents::<ManagedLink>()?.into_iter();
         Ok(all.find(|link| link.group == Some(id) && Some(link.terms.key) == key))

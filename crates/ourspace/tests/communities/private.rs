@@ -8,6 +8,7 @@ use super::public::{
     community, contains, go_offline, join, link, members, photo, post, post_photo, posts, reaches,
     show,
 };
+use super::stores::decryptable;
 use crate::{
     chain::{list, text},
     events::answers::{START, answer, expects},
@@ -29,17 +30,6 @@ pub(crate) fn found(node: &Node) -> String {
     );
     assert_eq!(view["private"], true);
     text(&view["id"]).to_owned()
-}
-
-/// Waits until a node has what a moderator has seen, whether or not it can decrypt that. The posting mode is not
-/// encrypted, and a change of it follows the rest in the log.
-pub(super) fn passes(writer: &Node, id: &str, reader: &Node) {
-    let mode = match community(writer, &["show", id])["posting"] == "members" {
-        true => "moderators",
-        false => "members",
-    };
-    community(writer, &["edit", id, "--posting", mode]);
-    reaches(reader, id, "posting", &json!(mode));
 }
 
 #[test]
@@ -130,8 +120,8 @@ fn a_banned_member_reads_nothing_new_and_cannot_return_by_an_old_link() {
     post(&cy, id, "From a member");
     let all = ["Before", "After", "From a member"];
     show(&[&ada], id, &all);
-    passes(&ada, id, &bob);
-    show(&[&bob], id, &["Before"]);
+    reaches(&bob, id, "state", &json!("banned"));
+    assert_eq!(decryptable(&bob.shell, &ada.shell, id), ["Before"]);
     assert_eq!(community(&bob, &["show", id])["rules"], "Zugzwang");
     refuses(&bob.shell, &["post", "--community", id, "Again"], "banned");
 
@@ -178,8 +168,7 @@ fn two_moderators_ban_at_once_and_neither_banned_member_reads_what_follows() {
     let all = ["Not for Cy", "Not for Dee", "For neither"];
     show(&[&ada], id, &all);
     for (node, hidden) in [(&cy, "Not for Cy"), (&dee, "Not for Dee")] {
-        passes(&ada, id, node);
-        let read = json!(posts(node, id)).to_string();
+        let read = decryptable(&node.shell, &ada.shell, id).join("\n");
         assert!(
             !read.contains(hidden) && !read.contains("neither"),
             "{read}"
@@ -222,8 +211,7 @@ fn the_keys_reach_another_device_and_a_restored_one_but_not_a_revoked_one() {
         post(&restored, id, &words);
         let reads = |node| posts(node, id)[0]["content_text"] == words;
         until("the post at the member's own device", || reads(&bob));
-        passes(&restored, id, &phone);
-        !reads(&phone)
+        !decryptable(&phone.shell, &restored.shell, id).contains(&words)
     });
 }
 
@@ -296,8 +284,11 @@ fn a_member_who_leaves_gets_no_later_key() {
     drop(bob);
     let kept = without_tox(kept);
     kept.dial(&ada);
-    reaches(&kept, id, "awaits_key", &json!(true));
-    post(&ada, id, "After leaving");
-    passes(&ada, id, &kept);
-    show(&[&kept], id, &["While in it"]);
+    let mut count = 0;
+    until("a post that the kept keys do not decrypt", || {
+        count += 1;
+        let words = format!("After leaving {count}");
+        post(&ada, id, &words);
+        !decryptable(&kept.shell, &ada.shell, id).contains(&words)
+    });
 }

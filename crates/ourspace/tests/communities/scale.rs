@@ -7,13 +7,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_e2ee::{community::Entry, invitation::Invitation};
+use ourspace_e2ee::invitation::Invitation;
 use ourspace_node::{
     Home,
     api::{self, Daemon},
 };
 use ourspace_protocol::{
-    host::{Blob, call::Reply, community::Action},
+    host::{
+        Blob,
+        community::{Action, Call},
+    },
     time::Millis,
 };
 use ourspace_testkit::crowd::Crowd;
@@ -32,7 +35,7 @@ use crate::{
     nodes::{Node, until, within},
 };
 
-struct Clock(Millis);
+pub(super) struct Clock(pub(super) Millis);
 
 impl Daemon for Clock {
     fn now(&self) -> Millis {
@@ -48,24 +51,25 @@ fn fill(mirror: &Node, link: &Value, members: usize, posts: usize) {
     let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap();
     let home = Arc::new(Home::open(&mirror.shell.home()).unwrap());
     let node = api::Node::new(home, Arc::new(Clock(now))).unwrap();
-    let call = |action| {
-        let response = match serde_json::from_slice(&node.communities().serve("", id.0, &action)) {
-            Ok(Reply::Community(response)) => Some(response),
-            _ => None,
-        };
-        response
-            .filter(|one| one.rejection.is_none())
-            .unwrap()
-            .entries
-    };
-    let state = call(Action::Log {
-        after: 0,
-        only_state: true,
-    });
-    let state = Vec::from_iter(state.iter().map(|one| Entry::verify(&one.0).unwrap()));
+    let reader = node.home().store().read().unwrap();
+    let private = reader.private().unwrap();
+    let row = private.community(id).unwrap().unwrap();
+    let state = private
+        .community_entries(&row, &ourspace_store::Selection::State, usize::MAX)
+        .unwrap();
+    let state = Vec::from_iter(state.into_iter().map(|one| one.entry));
+    drop(reader);
     let crowd = Crowd::new(&invitation, &link_key, &state, members);
     for page in Vec::from_iter(crowd.history(posts, now).map(Blob)).chunks(200) {
-        call(Action::Put(page.to_vec()));
+        let call = Call {
+            id: id.0,
+            proof: None,
+            action: Action::Put(page.to_vec()),
+        };
+        assert_eq!(
+            node.communities().serve(("", ""), &call).unwrap().rejection,
+            None
+        );
     }
 }
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{
-    private::{found, passes},
+    private::found,
     public::{self, community, go_offline, join, link, photo, post, posts, reaches, show},
+    stores::decryptable,
 };
 use crate::{
     chain::{list, text},
@@ -55,14 +56,13 @@ fn a_banned_member_reads_neither_a_scheduled_post_nor_one_typed_before_the_start
     post(&bob, id, "Typed");
     bob.start();
     show(&[&ada], id, &["Before", "Typed", "Scheduled"]);
-    passes(&ada, id, &eve);
-    show(&[&eve], id, &["Before"]);
+    assert_eq!(decryptable(&eve.shell, &ada.shell, id), ["Before"]);
 }
 
 #[test]
 fn without_a_source_posts_and_bans_wait_and_then_go_by_themselves() {
     let mut mirror = stable_mirror();
-    let [mut ada, mut bob, mut eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));
+    let [mut ada, mut bob, eve] = ["Ada", "Bob", "Eve"].map(|name| member_of(&mirror, name));
     let id = &found(&ada);
     let url = &link(&ada, id);
     join(&bob, url);
@@ -103,10 +103,7 @@ fn without_a_source_posts_and_bans_wait_and_then_go_by_themselves() {
     let one = all.iter().find(|one| one["id"] == item["id"]).unwrap();
     assert_eq!(photo(&ada, one), photo(&bob, one));
     assert_eq!([held(&ada), held(&bob)], [[""; 0]; 2]);
-    eve.kill();
-    eve.start();
-    passes(&ada, id, &eve);
-    show(&[&eve], id, &["Before"]);
+    assert_eq!(decryptable(&eve.shell, &ada.shell, id), ["Before"]);
 
     go_offline(&mut bob, id);
     mirror.stop();

@@ -1,4 +1,4 @@
-//! Carries requests to and from always-on mirrors (`/ourspace/host/1`), without reading them.
+//! Carries requests to and from always-on mirrors (`/ourspace/host/1`) and the streams of holders (`/ourspace/push/1`), without reading them.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -15,7 +15,8 @@ use super::Task;
 use crate::{
     address::parse,
     bytes_protocol::Event,
-    handle::{HostCommand, HostRequest},
+    handle::{HostCommand, HostRequest, Subscriber},
+    push_protocol,
     websocket_transport::WebSockets,
 };
 
@@ -37,6 +38,7 @@ pub(super) struct Hosts {
     sent: HashMap<OutboundRequestId, Outgoing>,
     /// Set if this node is a mirror.
     server: Option<mpsc::Sender<HostRequest>>,
+    subscribers: Option<mpsc::Sender<Subscriber>>,
     pub(super) handling: JoinSet<Handled>,
 }
 
@@ -47,6 +49,7 @@ impl Hosts {
             mirrors: BTreeSet::new(),
             sent: HashMap::new(),
             server: None,
+            subscribers: None,
             handling: JoinSet::new(),
         }
     }
@@ -62,6 +65,22 @@ impl Task {
     pub(super) fn host_command(&mut self, command: HostCommand) {
         match command {
             HostCommand::Serve(server) => self.hosts.server = Some(server),
+            HostCommand::ServeSubscribers(server) => self.hosts.subscribers = Some(server),
+            HostCommand::Subscribe {
+                holder,
+                trusted,
+                reported,
+                request,
+                frames,
+            } => {
+                let addresses = self.host_addresses(holder, &trusted, &reported);
+                let request = push_protocol::Request {
+                    bytes: request,
+                    frames: Some(frames),
+                };
+                let protocol = &mut self.swarm.behaviour_mut().push;
+                protocol.send_request_with_addresses(&holder, request, addresses);
+            }
             HostCommand::Offer(peer, accounts) => {
                 self.conceal_device(peer);
                 let actions = self.gossip.offer(peer, &accounts, self.now());
@@ -78,13 +97,7 @@ impl Task {
                 request,
                 response,
             } => {
-                let dialable = |text: &String| Some(self.reach.onions.dialable(parse(text).ok()?));
-                let mut addresses: Vec<Multiaddr> = trusted.iter().filter_map(dialable).collect();
-                addresses
-                    .iter()
-                    .for_each(|one| self.reach.neighbours.trust(one));
-                addresses.extend(reported.iter().filter_map(dialable));
-                self.hosts.websockets.allow(mirror, addresses.clone());
+                let addresses = self.host_addresses(mirror, &trusted, &reported);
                 self.send_host_request(Outgoing {
                     mirror,
                     addresses,
@@ -93,6 +106,46 @@ impl Task {
                     is_repeated: false,
                 });
             }
+        }
+    }
+
+    /// The addresses to dial. The `trusted` ones may be private from now on.
+    fn host_addresses(
+        &mut self,
+        host: PeerId,
+        trusted: &[String],
+        reported: &[String],
+    ) -> Vec<Multiaddr> {
+        let dialable = |text: &String| Some(self.reach.onions.dialable(parse(text).ok()?));
+        let mut addresses: Vec<Multiaddr> = trusted.iter().filter_map(dialable).collect();
+        addresses
+            .iter()
+            .for_each(|one| self.reach.neighbours.trust(one));
+        addresses.extend(reported.iter().filter_map(dialable));
+        self.hosts.websockets.allow(host, addresses.clone());
+        addresses
+    }
+
+    /// Hands a new subscriber to the server. A subscriber learns of a failure when its channel closes.
+    pub(super) fn push_event(&mut self, event: push_protocol::Event) {
+        if let push_protocol::Event::Message {
+            peer,
+            message: Message::Request {
+                request, channel, ..
+            },
+            ..
+        } = event
+            && let Some(server) = &self.hosts.subscribers
+        {
+            let (sender, frames) = mpsc::channel(push_protocol::QUEUE);
+            // The stream ends if the server is busy, or the peer has disconnected.
+            drop(server.try_send((peer.to_string(), request.bytes, sender)));
+            drop(
+                self.swarm
+                    .behaviour_mut()
+                    .push
+                    .send_response(channel, Some(frames)),
+            );
         }
     }
 

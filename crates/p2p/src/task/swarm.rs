@@ -161,6 +161,7 @@ impl Task {
             BehaviourEvent::Contacts(event) => self.contact_event(event),
             BehaviourEvent::Successions(event) => self.succession_event(event),
             BehaviourEvent::Hosts(event) => self.host_event(event),
+            BehaviourEvent::Push(event) => self.push_event(event),
             BehaviourEvent::Threads(event) => self.thread_event(event),
             BehaviourEvent::PeerExchange(event) => self.peer_exchange_event(event),
             BehaviourEvent::Ranges(event) => self.range_event(event),

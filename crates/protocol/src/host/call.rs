@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Blob, Peers, Refusal,
-    community::{self, CommunityId, Summary},
+    community::CommunityId,
     decode_from_device, encode,
     invitation::{Denial, LinkId, Log, Offer, Sync, Version, Watch},
 };
@@ -29,10 +29,6 @@ pub enum AnonymousCall {
     Directory {},
     /// Asks for the user with a handle.
     Handle(String),
-    /// Reads or extends a community. A member's node answers this and the next one too.
-    Community(CommunityId, community::Action),
-    /// Waits until one of these communities has another summary.
-    WatchCommunities(Vec<community::Watch>),
 }
 
 /// A call that a device signs.
@@ -109,9 +105,6 @@ pub enum Reply {
     /// The current version of each watched link.
     Versions(Vec<(LinkId, Version)>),
     Users(Vec<ListedUser>),
-    Community(community::Response),
-    /// The watched communities that have changed.
-    Summaries(Vec<(CommunityId, Summary)>),
     /// `None` if the mirror has no TURN server.
     Turn(Option<IceServer>),
     /// The result of [`SignedCall::Operate`].

@@ -1,9 +1,19 @@
-//! The calls with which a device exchanges a community's entries and files with a holder (spec 19.7).
+//! The calls and the subscription with which a device exchanges a log's entries and files with a holder (spec 19.7).
+//!
+//! They are encoded with postcard, so the order of fields and variants is part of the protocol.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::Blob;
-use crate::{dag::Cid, time::Millis};
+use super::{Blob, Peers, decode_from_device, invitation::Denial};
+use crate::{
+    dag::Cid,
+    grant::{Grant, SignedGrant},
+    signature::Signature,
+    time::Millis,
+};
+
+/// The start of a call, which shares its libp2p protocol with a mirror's other requests.
+const CALL: &[u8] = b"ourspace/log/1\n";
 
 /// The most bytes of entries, or of a file, in one call or reply.
 pub const PAGE_BYTES: usize = 80_000;
@@ -31,7 +41,6 @@ pub fn summand(id: &EntryId) -> u64 {
 
 /// What a holder has of a community. All is zero if it has nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct Summary {
     /// The checksum of its entries.
     pub sum: u64,
@@ -40,20 +49,96 @@ pub struct Summary {
     /// How many files it has stored so far, and how many it lacks.
     pub files: u64,
     pub missing: u64,
+    /// Whether it has signed entries itself that no other node has acknowledged.
+    pub wants_ack: bool,
 }
 
-/// A community whose changes a device waits for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Watch {
+/// A device's signature for one holder, with which it reads the private logs that it is a member of.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Proof(Blob);
+
+fn context((device, holder): Peers<'_>) -> String {
+    format!("ourspace/reader/1\n{device}\n{holder}\n")
+}
+
+impl Proof {
+    /// Signs the peer IDs of the device and the holder. No other pair can use it.
+    pub fn sign(
+        grant: &SignedGrant,
+        peers: Peers<'_>,
+        sign: impl FnOnce(&[u8; 32]) -> Signature,
+    ) -> Self {
+        Self(Blob(super::encode(
+            &context(peers),
+            &grant.to_bytes(),
+            &(),
+            sign,
+        )))
+    }
+
+    /// The signer's grant. The log says whether that is revoked.
+    #[must_use]
+    pub fn verify(&self, peers: Peers<'_>) -> Option<Grant> {
+        decode_from_device(&context(peers), &self.0.0).map(|((), grant)| grant)
+    }
+}
+
+/// One request about a log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Call {
     pub id: CommunityId,
-    /// The holder's last summary.
-    pub known: Summary,
-    /// The device's own checksum.
-    pub sum: u64,
+    pub proof: Option<Proof>,
+    pub action: Action,
+}
+
+impl Call {
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        [CALL, &encode(self)].concat()
+    }
+
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        decode(bytes.strip_prefix(CALL)?)
+    }
+}
+
+/// What a holder pushes of a log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Delivery {
+    /// Its summary, a while after a change. That exposes another holder that withholds entries.
+    Summaries,
+    /// Each entry, at once.
+    Entries,
+}
+
+/// The request that opens a stream of [`Update`]s. It replaces the peer's previous one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Subscription {
+    pub proof: Option<Proof>,
+    pub logs: Vec<(CommunityId, Delivery)>,
+}
+
+/// A change that a holder pushes. Each frame of the stream is a list of them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Update {
+    pub id: CommunityId,
+    /// If the response has the end of the log: the number after which that begins.
+    pub after: Option<u64>,
+    pub response: Response,
+}
+
+#[must_use]
+pub fn encode(message: &impl Serialize) -> Vec<u8> {
+    postcard::to_stdvec(message).unwrap_or_default()
+}
+
+#[must_use]
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    postcard::from_bytes(bytes).ok()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
 pub enum Action {
     /// Reads the log, in the order in which the holder has stored its entries.
     Log {
@@ -73,6 +158,8 @@ pub enum Action {
     Put(Vec<Blob>),
     /// Stores a `use` entry, if its link has a use left.
     Join(Blob),
+    /// Says that the caller has the holder's log up to this number.
+    Ack(u64),
     MissingFiles {},
     ReadFile {
         cid: Cid,
@@ -87,26 +174,34 @@ pub enum Action {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct Response {
+    pub access: Access,
     /// As of after the action.
     pub summary: Summary,
     /// The holder's clock.
     pub time: Millis,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub entries: Vec<Blob>,
     /// The number up to which the log is read, or how many of the requested IDs are dealt with.
     pub next: u64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sums: Vec<u64>,
     /// Concatenated IDs, or a part of a file.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Blob>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<Cid>,
     /// Why an entry or a file was not stored.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub rejection: Option<Rejection>,
+    /// Why a `join` was not stored.
+    pub denial: Option<Denial>,
+}
+
+/// Whether a holder lets the caller read a log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Access {
+    #[default]
+    Granted,
+    /// The holder does not keep it, or not for others.
+    NotFound,
+    /// The caller is no member there. The response has no summary, and only the entries that say why.
+    Refused,
 }
 
 /// Why an entry or a file of a community is not stored.

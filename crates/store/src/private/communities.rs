@@ -4,7 +4,7 @@ use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{account::Account, dag::Cid, host::community::Summary};
 use rusqlite::{Row, params};
 
-use super::{Private, uint};
+use super::{Private, community_entries::Selection, uint};
 use crate::{
     db::{blob_refs::int, writer::Writer},
     error::StoreError,
@@ -14,7 +14,7 @@ use crate::{
 type Result<T> = std::result::Result<T, StoreError>;
 
 /// A community, as of one read.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommunityRow {
     pub(super) number: i64,
     pub id: GroupId,
@@ -57,6 +57,10 @@ impl Private<'_> {
         self.one(&sql, [id.0], row_of)
     }
 
+    pub fn communities(&self) -> Result<Vec<CommunityRow>> {
+        self.all(&format!("SELECT {COLUMNS} FROM community"), [], row_of)
+    }
+
     /// Returns a community, which is added if it is new.
     pub fn add_community(&self, id: GroupId) -> Result<CommunityRow> {
         self.execute("INSERT OR IGNORE INTO community (id) VALUES (?)", [id.0])?;
@@ -84,6 +88,7 @@ impl Private<'_> {
             last: of.last,
             files: of.files,
             missing: self.one(sql, [of.number], |row| uint(row, 0))?.unwrap_or(0),
+            wants_ack: self.count_community_entries(of, &Selection::Local(of.delivered))? > 0,
         })
     }
 

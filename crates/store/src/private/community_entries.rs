@@ -94,6 +94,8 @@ pub enum Selection {
     Members,
     /// The `member_key` entries of a private community.
     MemberKeys,
+    /// An author's `member_key` entries, also the refused ones.
+    KeysOf(Account),
     Held,
     /// The held and the refused ones.
     NotShown,
@@ -159,6 +161,7 @@ impl Selection {
                 vec![],
             ),
             Self::MemberKeys => ("kind = 7 AND +verdict < 2", "NULL", vec![]),
+            Self::KeysOf(author) => ("kind = 7 AND author = ?2", "NULL", vec![blob(&author.0)]),
             Self::Held => ("verdict > 0 AND verdict = 1", "+date", vec![]),
             Self::NotShown => ("verdict > 0", "NULL", vec![]),
             Self::RefusedBefore(time) => (
@@ -276,6 +279,13 @@ impl Private<'_> {
                    AND +kind > 0 AND +verdict < 2 LIMIT ?";
         let last = [&[first][..], &[0xff; 15]].concat();
         self.all(sql, params![of.number, [first], last, most(limit)], id)
+    }
+
+    /// A hash of the IDs of all state entries. Unlike a checksum, no author can make two states share it.
+    pub fn community_state_hash(&self, of: &CommunityRow) -> Result<[u8; 32]> {
+        let sql = "SELECT id FROM community_entry WHERE community = ? AND kind = 0";
+        let ids: Vec<EntryId> = self.all(sql, [of.number], |row| Ok(row.get(0)?))?;
+        Ok(ourspace_protocol::hash::sha256(ids.as_flattened()))
     }
 
     /// The size of an author's entries.

@@ -302,6 +302,20 @@ impl Communities<'_> {
         })
     }
 
+    /// The entry that shows a holder of a private log that the user is a member; none after they have left.
+    pub(crate) fn introduction(self, id: GroupId) -> Result<Vec<Blob>> {
+        let identity = Identity::load(self.0.home())?;
+        let now = self.0.safe_time();
+        self.0
+            .home()
+            .write(|writer| match Membership::load(writer.private(), id)? {
+                Some(_) => Ok(vec![Blob(
+                    Editor::open(writer, &identity, id, now)?.introduction()?,
+                )]),
+                None => Ok(Vec::new()),
+            })
+    }
+
     /// Publishes the member key of a user who has just joined. If that fails, [`Self::maintain`] tries again.
     pub(crate) fn introduce(self, id: GroupId) -> std::result::Result<(), HostError> {
         if let Err(error) = self.edit(id, |editor| editor.publish_key()) {

@@ -92,7 +92,7 @@ impl Snapshot<'_> {
     /// Its picture in WebP; empty without one.
     pub fn community_picture(&self, id: Peer) -> Result<Vec<u8>> {
         let state = ledger::state(self.reader.private()?, &self.membership(id)?.1)?;
-        Ok(state.map(|state| state.picture).unwrap_or_default())
+        Ok(state.map(|state| state.picture.clone()).unwrap_or_default())
     }
 
     /// The posts that start its threads, newest first.

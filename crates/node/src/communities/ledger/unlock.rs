@@ -12,7 +12,7 @@ impl Ledger<'_, '_> {
     /// Shows all that the keys decrypt, when they may be newer than the rest of the store.
     pub(super) fn unlock_all(&mut self) -> Result<()> {
         self.change_membership(|one| one.keys.locked_after = None)?;
-        match self.state.as_ref().is_some_and(Community::is_private) {
+        match self.state.as_deref().is_some_and(Community::is_private) {
             true => self.show_unlocked(0, |_| true),
             false => Ok(()),
         }
@@ -30,7 +30,14 @@ impl Ledger<'_, '_> {
         if let Some(graph) = &community.keys {
             let link = shared.link_secret.as_ref();
             shared.psk = shared.psk.take().or_else(|| graph.psk(link?));
-            let secrets = Vec::from_iter(shared.secrets.iter().chain(link).cloned());
+            let secrets = Vec::from_iter(
+                shared
+                    .secrets
+                    .iter()
+                    .chain(link)
+                    .chain(reader.membership.keys.own.iter().map(|(_, secret)| secret))
+                    .cloned(),
+            );
             new.extend(
                 shared
                     .psk

@@ -56,10 +56,6 @@ pub(crate) fn answer(home: &Home, call: AnonymousCall) -> Result<Reply, HostErro
             let user = front_page::user_with(&home.store().read()?, &handle)?;
             Reply::Users(Vec::from_iter(user))
         }
-        // These are not a mirror's alone, and have an entry point of their own.
-        AnonymousCall::Community(..) | AnonymousCall::WatchCommunities(_) => {
-            return Err(Refusal::Other.into());
-        }
     })
 }
 

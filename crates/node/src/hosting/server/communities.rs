@@ -12,7 +12,10 @@ use super::{
     quota,
     user::{User, key},
 };
-use crate::home::{Home, disk};
+use crate::{
+    communities::progress,
+    home::{Home, disk},
+};
 
 /// Sets the communities that a device has the mirror keep. Those of the user's former devices end only now, so
 /// that a restored device finds them.
@@ -48,6 +51,7 @@ pub(super) fn release(
         if let Some(row) = private.community(id)?.filter(|_| is_released(device, id)) {
             private.set_hosted_community(&row, user, device, false)?;
             if private.community_users(&row)?.is_empty() {
+                progress::forget(private, id)?;
                 writer.remove_community(&row)?;
             }
         }

@@ -1,0 +1,113 @@
+//! Who may read a log at a holder (spec 19.7).
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::community::{Body, Community};
+use ourspace_protocol::{
+    account::Account,
+    grant::Grant,
+    host::{
+        Blob,
+        community::{Access, Proof},
+    },
+};
+use ourspace_store::{CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry};
+
+use super::{
+    ledger,
+    serve::{page, payloads},
+};
+
+type Result<T> = std::result::Result<T, StoreError>;
+
+/// A peer that calls or subscribes.
+pub(crate) struct Caller {
+    pub(crate) peer: String,
+    /// The grant of its device, if it has sent a valid proof.
+    pub(crate) grant: Option<Grant>,
+}
+
+/// Whether an account is in a private log now, as its other members see.
+fn is_listed(
+    private: Private<'_>,
+    row: &CommunityRow,
+    state: &Community,
+    account: Account,
+) -> Result<bool> {
+    let keys = Selection::AuthorKind(account, EntryKind::MemberKey);
+    let keys = private.community_entries(row, &keys, usize::MAX)?;
+    let keys = Vec::from_iter(keys.into_iter().map(|one| one.entry));
+    Ok(state.is_moderator(account) || !state.member_keys(&keys).is_empty())
+}
+
+impl Caller {
+    /// `peers` are the IDs of the caller and of this node.
+    pub(crate) fn new(peers: (&str, &str), proof: Option<&Proof>) -> Self {
+        Self {
+            peer: peers.0.to_owned(),
+            grant: proof.and_then(|proof| proof.verify(peers)),
+        }
+    }
+
+    /// `state` is the log's. Until a holder has that, it has nothing to hide.
+    pub(crate) fn access(
+        &self,
+        private: Private<'_>,
+        row: &CommunityRow,
+        state: Option<&Community>,
+    ) -> Result<Access> {
+        if !row.is_served
+            && private
+                .device_peers()?
+                .iter()
+                .all(|(_, own)| *own != self.peer)
+        {
+            return Ok(Access::NotFound);
+        }
+        let Some(state) = state.filter(|state| state.is_private()) else {
+            return Ok(Access::Granted);
+        };
+        let device = self.grant.iter().filter(|grant| !state.is_revoked(grant));
+        // A mirror has no account, and reads for the member who has announced it.
+        let announcers = state
+            .holders
+            .iter()
+            .filter(|((_, peer), one)| *peer == self.peer && !one.addresses.is_empty());
+        for account in device
+            .map(|grant| grant.account)
+            .chain(announcers.map(|((account, _), _)| *account))
+        {
+            if is_listed(private, row, state, account)? {
+                return Ok(Access::Granted);
+            }
+        }
+        Ok(Access::Refused)
+    }
+
+    /// The decisions that have shut the caller out, and the appointments that they need. So it does not have to trust the holder.
+    pub(crate) fn grounds(&self, private: Private<'_>, row: &CommunityRow) -> Result<Vec<Blob>> {
+        let Some((grant, state)) = self.grant.as_ref().zip(ledger::state(private, row)?) else {
+            return Ok(Vec::new());
+        };
+        let keys = private.community_entries(row, &Selection::KeysOf(grant.account), usize::MAX)?;
+        let links = BTreeSet::from_iter(
+            keys.iter()
+                .filter_map(|one| Some(one.entry.content.pass?.link)),
+        );
+        let all = private.community_entries(row, &Selection::StateLog(0), usize::MAX)?;
+        let is_ground = |one: &&StoredEntry| match &one.entry.content.body {
+            Body::Ban { account, .. } => {
+                *account == grant.account && state.bans.contains_key(account)
+            }
+            Body::Revoke { link } => links.contains(link),
+            _ => false,
+        };
+        let mut grounds = Vec::from_iter(all.iter().rev().filter(is_ground).take(1));
+        while let Some(under) = grounds.last().and_then(|one| one.entry.content.under)
+            && let Some(appointment) = all.iter().find(|one| one.entry.id == under)
+        {
+            grounds.push(appointment);
+        }
+        Ok(payloads(page(grounds.into_iter().rev().cloned().collect())))
+    }
+}
