@@ -24,13 +24,7 @@ pub fn decode(bytes: &[u8]) {
         assert_eq!(Content::parse(&json, AUTHOR), Ok(content));
     }
     // A setting is no member key.
-    let outer = [
-        Body::Setting {},
-        Body::MemberKey {
-            key: PublicKey([0; 32]),
-            withdrawn: false,
-        },
-    ];
+    let outer = [Body::Setting {}, Body::member_key(PublicKey([0; 32]))];
     assert!(
         outer
             .iter()

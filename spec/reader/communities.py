@@ -64,12 +64,17 @@ IDS, ACCOUNTS = at_most(800, ID), at_most(800, ACCOUNT)
 ITEM_ID = checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one))
 PEER = checked(sources.string, lambda peer: re.fullmatch(links.ID, peer))
 CHAT = fields({"name": parse_name, "link": lambda link: items.line(link, 1500)})
-BODY = tagged(
+WRAPPED, XWING_KEY = encoded(48), encoded(1216)
+BODY_KEYS = tagged(
     {
         "link": chats.OPTIONAL_KEYS["link"],
-        "create": {"psk": ID},
+        "create": {"psk": ID, "no_history": FLAG},
+        "slots": {"xwing": FLAG},
         "sealed_item": {"files": at_most(104, chats.CID)},
-        "member_key": {"withdrawn": FLAG},
+        "member_key": {
+            "withdrawn": FLAG,
+            "prekey": fields({"serial": chats.number(0, 2**64 - 1), "xwing": XWING_KEY}),
+        },
     },
     create={"salt": ID},
     appoint={"account": ACCOUNT},
@@ -77,6 +82,7 @@ BODY = tagged(
     link=chats.TERMS,
     revoke={"link": ACCOUNT},
     admit={"members": IDS},
+    decline={"members": IDS},
     approve={"accounts": ACCOUNTS},
     ban={"account": ACCOUNT, "keep": IDS},
     unban={"account": ACCOUNT},
@@ -98,7 +104,10 @@ BODY = tagged(
     holder={"peer": PEER, "addresses": array(text(1, 400))},
     use={"tag": ID},
     rotate={},
-    slots={"key": ID, "slots": checked(blob(300 * 88), lambda slots: len(unbase64(slots)) % 88 == 0)},
+    key={"check": ID, "public": fields({"key": encoded(32)}, xwing=XWING_KEY), "after": IDS},
+    slots={"key": ID, "slots": blob(26_400)},
+    wraps={"key": ID, "wraps": at_most(300, pair(ID, WRAPPED))},
+    leave={},
     setting={},
     sealed_item={
         "item": ITEM_ID,
@@ -108,7 +117,10 @@ BODY = tagged(
     },
     member_key={"key": encoded(32)},
 )
-WRAPPED = encoded(48)
+BODY = checked(
+    BODY_KEYS,
+    lambda body: body["type"] != "slots" or len(unbase64(body["slots"])) % community_keys.slot_size(body) == 0,
+)
 PARENT = pair(ID, lambda wrapped: wrapped if wrapped is None else WRAPPED(wrapped))
 # The keys of an entry in a private community, and the types that can have each (19.10).
 PRIVATE_KEYS = {
@@ -269,6 +281,38 @@ class Community:
             or any(tags.intersection(one["members"]) for one in self.decisions("admit"))
         )
 
+    def was_invited(self, entry: Json) -> bool:
+        links = {one["key"] for one in self.decisions("link")}
+        return entry["pass_link"] in links or self.proves_membership(entry)
+
+    def counts(self, entry: Json) -> bool:
+        """For a removal, a link or key material (19.6)."""
+        if entry["type"] in community_keys.KEY_MATERIAL:
+            is_erased = self.bans.get(entry["author"]) == set() and not self.authorizes(entry)
+            return self.was_invited(entry) and not is_erased
+        if entry["type"] == "leave":
+            return self.was_invited(entry) and not self.is_revoked(entry)
+        if entry["type"] == "revoke_devices":
+            return entry in self.revocations
+        resignations = (one for each in self.appointments.values() for one in each.resignations)
+        return self.authorizes(entry) or entry in resignations
+
+    def is_settled(self, removal: Json) -> bool:
+        if removal["type"] in ("leave", "revoke_devices"):
+            return self.was_invited(removal)
+        return removal["under"] in self.appointments
+
+    def is_current(self, entry: Json) -> bool:
+        """Whether its author is a member now, with the membership and the device that signed it (19.10)."""
+        author = entry["author"]
+        leaves = filter(self.counts, of_type(self.entries, "leave"))
+        return (
+            self.proves_membership(entry)
+            and author not in self.bans
+            and all((one["author"], one["tag_salt"]) != (author, entry["tag_salt"]) for one in leaves)
+            and not self.is_revoked(entry | {"id": None})
+        )
+
     def is_erased(self, author: str, item: str) -> bool:
         intact = (one for one in of_type(self.entries, "delete") if not self.is_revoked(one))
         deletions = filter(self.proves_membership, intact)
@@ -340,22 +384,31 @@ def state_of(given: Json) -> Community:
 def read_private_community(given: Json) -> Json:
     """What someone reads who has some secrets, the first of which is a link's (19.10)."""
     state = state_of(given)
-    decisions = [one for one in state.entries if state.authorizes(one)]
-    graph = community_keys.Graph(state.entries, decisions)
+    removals = [one for one in state.entries if one["type"] in community_keys.REMOVALS]
+    settled = {one["id"] for one in removals if state.is_settled(one)}
+    graph = community_keys.Graph(state.entries, list(filter(state.counts, state.entries)), settled)
     keys = graph.learn([bytes.fromhex(secret) for secret in given["secrets"]])
-    state.links = {key: one for key, one in state.links.items() if not graph.predates_a_ban(one)}
+    state.links = {
+        key: one | {"approve": one.get("approve", False) or graph.predates_a_ban(one)}
+        for key, one in state.links.items()
+    }
     for entry in of_type(state.entries, "setting") + of_type(state.entries, "sealed_item"):
         plaintext = community_keys.decrypt(entry, keys)
         body = parse_json(plaintext, PLAINTEXT).get("body") if plaintext else None
         if body and community_keys.matches(entry, body):
             entry.update(body)
     names = ["", *(one["name"] for one in state.decisions("name"))]
-    published = [one for one in state.accepted("member_key") if one["author"] not in state.bans]
-    members = community_keys.key_holders(published).union(state.moderators)
+    published = list(filter(state.is_current, of_type(state.entries, "member_key")))
+    makers = {
+        one["id"]: one["author"]
+        for one in of_type(state.entries, "key")
+        if state.is_current(one) and graph.honors([one["id"]], community_keys.REMOVALS)
+    }
+    members = community_keys.key_holders(published, state.revocations).union(state.moderators, makers.values())
     return {
         "name": names[-1],
-        "heads": sorted(graph.heads, key=unbase64),
-        "links": sorted(state.links, key=account_bytes),
+        "heads": sorted(graph.heads(set(makers)), key=unbase64),
+        "links": [[key, state.links[key]["approve"]] for key in sorted(state.links, key=account_bytes)],
         "members": sorted(members, key=account_bytes),
         "texts": sorted(one["item"]["text"] for one in state.items("shown")),
     }

@@ -2,7 +2,7 @@
 
 import hashlib
 import hmac
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 
 from cryptography.exceptions import InvalidTag
@@ -11,7 +11,8 @@ from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
 
 # isort: split
-from encryption import account_bytes, kdf, split, unbase64, unseal
+from encryption import SUITE as XWING
+from encryption import account_bytes, kdf, split, unbase64, unseal, xwing_key
 from items import Json
 from rosters import of_type
 from verdicts import Refused
@@ -19,8 +20,10 @@ from verdicts import Refused
 SUITE = hpke.Suite(hpke.KEM.X25519, hpke.KDF.HKDF_SHA256, hpke.AEAD.CHACHA20_POLY1305)
 SETTINGS = ("name", "rules", "picture", "chats")
 ONLY_PUBLIC = ("item", "member", "join_button", *SETTINGS)
-ONLY_PRIVATE = ("rotate", "slots", "setting", "sealed_item", "member_key")
-NEED_KEYS = ("ban", "rotate", "link", "setting", "sealed_item")
+KEY_MATERIAL = ("key", "slots", "wraps")
+REMOVALS = ("ban", "dismiss", "revoke", "leave", "revoke_devices")
+ONLY_PRIVATE = ("rotate", "setting", "sealed_item", "member_key", "leave", "decline", *KEY_MATERIAL)
+NEED_KEYS = ("rotate", "link", "setting", "sealed_item")
 
 
 def fits(entry: Json, *, is_private: bool) -> bool:
@@ -49,62 +52,97 @@ def unwrap(wrapped: str, key: bytes, context: bytes) -> bytes | None:
     return None
 
 
-def open_slot(slot: bytes, secret: bytes, psk: bytes, key_id: bytes) -> bytes | None:
-    own = private_key(secret)
-    if slot[:8] == hashlib.sha256(own.public_key().public_bytes_raw()).digest()[:8]:
+def slot_size(body: Json) -> int:
+    return 1176 if body.get("xwing") else 88
+
+
+def open_slots(entry: Json, secret: bytes, psk: bytes) -> Iterator[bytes]:
+    """The keys in those slots of an entry that are for a secret."""
+    own, key_id = private_key(secret), unbase64(entry["key"])
+    tag = hashlib.sha256(own.public_key().public_bytes_raw()).digest()[:8]
+    info = b"ourspace/community-slot/1" + key_id
+    mask = kdf(psk, b"ourspace/community-mask/1" + key_id, 32)
+    for slot in split(unbase64(entry["slots"]), slot_size(entry)):
+        if slot[:8] != tag:
+            continue
         with suppress(InvalidTag, ValueError):
-            masked = SUITE.decrypt(slot[8:], own, info=b"ourspace/community-slot/1" + key_id)
-            mask = kdf(psk, b"ourspace/community-mask/1" + key_id, 32)
-            return bytes(a ^ b for a, b in zip(masked, mask, strict=True))
-    return None
+            if entry.get("xwing"):
+                masked = XWING.decrypt(slot[8:], xwing_key(secret), info=info)
+            else:
+                masked = SUITE.decrypt(slot[8:], own, info=info)
+            yield bytes(a ^ b for a, b in zip(masked, mask, strict=True))
+
+
+def key_of(entry: Json) -> Json | None:
+    """The check value of an entry's key, and what that names."""
+    if entry["new_key"]:
+        parents = entry["new_key"]["parents"]
+        return {"check": entry["new_key"]["check"], "after": [parent for parent, _ in parents]}
+    return entry if entry["type"] == "key" else None
 
 
 class Graph:
-    """The keys, by their IDs."""
+    """The keys, by their IDs. `counting` are the entries that count, and `settled` the IDs of the settled removals."""
 
-    def __init__(self, entries: list[Json], decisions: list[Json]) -> None:
-        self.decisions = decisions
+    def __init__(self, entries: list[Json], counting: list[Json], settled: set[str]) -> None:
+        self.counting = counting
+        self.settled = settled
         self.psk_check = of_type(entries, "create")[0]["psk"]
-        self.keys = {one["id"]: one["new_key"] for one in entries if one["new_key"]}
-        authorized = {one["id"] for one in decisions if one["new_key"]}
-        self.heads = authorized - self.ancestry(self.parents(authorized))
+        self.keys = {one["id"]: key for one in entries if (key := key_of(one))}
+        self.wraps = [
+            (one["key"], other, wrapped)
+            for one in of_type(counting, "wraps")
+            for other, wrapped in one["wraps"]
+        ] + [
+            (one["id"], other, wrapped)
+            for one in entries
+            if one["new_key"]
+            for other, wrapped in one["new_key"]["parents"]
+            if wrapped
+        ]
 
-    def parents(self, ids: Iterable[str]) -> set[str]:
-        return {parent for one in ids if one in self.keys for parent, _ in self.keys[one]["parents"]}
-
-    def ancestry(self, ids: Iterable[str]) -> set[str]:
+    def named(self, ids: Iterable[str]) -> set[str]:
+        """Some IDs, and all that their keys name."""
         found = set(ids)
-        while new := self.parents(found) - found:
+        while new := {id_ for one in found & self.keys.keys() for id_ in self.keys[one]["after"]} - found:
             found |= new
         return found
 
+    def honors(self, ids: Iterable[str], kinds: Iterable[str]) -> bool | None:
+        """Whether some keys honor the removals of some types that count; `None` if they are incomplete."""
+        named = self.named(ids)
+        if not named <= self.settled | self.keys.keys():
+            return None
+        return all(one["id"] in named for one in self.counting if one["type"] in kinds)
+
     def predates_a_ban(self, link: Json) -> bool:
-        known = self.ancestry(link["access"]["after"])
-        bans = {one["id"] for one in of_type(self.decisions, "ban")}
-        return known <= self.keys.keys() and not bans <= known
+        return self.honors(link["access"]["after"], ["ban"]) is False
+
+    def heads(self, current: set[str]) -> set[str]:
+        return current - self.named(id_ for one in current for id_ in self.keys[one]["after"])
 
     def learn(self, secrets: list[bytes]) -> dict[str, bytes]:
         """The keys that some secrets open. The first is a link's, and opens the pre-shared key."""
-        links = of_type(self.decisions, "link")
+        links = of_type(self.counting, "link")
         unwrapped = (unwrap(one["access"]["psk"], secrets[0], b"") for one in links)
         psk = next(key for key in unwrapped if key and has_check(key, self.psk_check))
-        candidates = [
-            (one["key"], open_slot(slot, secret, psk, unbase64(one["key"])))
-            for one in of_type(self.decisions, "slots")
-            if one["key"] in self.heads
-            for slot in split(unbase64(one["slots"]), 88)
-            for secret in secrets
-        ]
+
+        def opened_by(secret: bytes) -> list[tuple[str, bytes | None]]:
+            slots = of_type(self.counting, "slots")
+            return [(one["key"], key) for one in slots for key in open_slots(one, secret, psk)]
+
+        candidates = [one for secret in secrets for one in opened_by(secret)]
         found: dict[str, bytes] = {}
         while candidates:
             key_id, key = candidates.pop()
             public = self.keys.get(key_id)
             if key and public and key_id not in found and has_check(key, public["check"]):
                 found[key_id] = key
+                candidates += opened_by(kdf(key, b"ourspace/community-key-secret/1", 32))
                 candidates += [
-                    (parent, unwrap(wrapped, key, unbase64(parent)))
-                    for parent, wrapped in public["parents"]
-                    if wrapped
+                    (other, unwrap(wrapped, key, unbase64(other)))
+                    for under, other, wrapped in self.wraps
+                    if under == key_id
                 ]
         return found
 
@@ -129,10 +167,10 @@ def matches(entry: Json, body: Json) -> bool:
     ]
 
 
-def key_holders(published: list[Json]) -> set[str]:
+def key_holders(published: list[Json], revocations: list[Json]) -> set[str]:
     """The accounts that have a current key."""
     epochs: dict[str, int] = {}
-    for one in published:
+    for one in published + revocations:
         epochs[one["author"]] = max(epochs.get(one["author"], 0), one["epoch"])
     withdrawn = {(one["author"], one["key"]) for one in published if one.get("withdrawn")}
     return {

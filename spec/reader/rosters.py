@@ -6,7 +6,7 @@ from typing import NamedTuple
 from encryption import account_bytes, unbase64
 from items import Json
 
-MAX_MEMBERS, MAX_USES = 50, 250
+MAX_MEMBERS, MAX_USES = 50, 1000
 LAST_TERM = 99
 
 Decision = tuple[tuple[int, bool], Json]

@@ -3,45 +3,32 @@
 use ourspace_e2ee::{
     Key,
     community::{
-        Body, Entry, Hint, KeyGraph, KeyId, Keyring, NewKey, Presence, PublicKey, Sealed,
-        Verdict::{Refused, Shown},
-        check_value, hint_key, public_key,
+        Body, Entry, Hint, Keyring, Plan, Prekey, Presence, PublicKey, Recipient, Sealed,
+        Verdict::{Held, Refused, Shown},
+        Wrapped, XWingKey, check_value, hint_key, member_tag, share,
     },
     group::GroupId,
-    post::FileKeys,
 };
-use ourspace_protocol::feed::model::Kind;
+use ourspace_protocol::{account::Account, feed::model::Kind};
 use ourspace_testkit::signing::NOW;
 
 use crate::{
     community_rules::{Log, item},
-    samples::{ACCOUNT, ID, MESSAGE, rng},
+    devices::{Device, PSK, Stage, club, link_secret, texts},
+    samples::{ACCOUNT, ID, MESSAGE},
 };
 
-const PSK: [u8; 32] = [7; 32];
-
 fn private() -> Log {
-    Log::new(Some(check_value(&Key(PSK))))
+    Log::new(Some(check_value(&PSK)))
 }
 
-fn graph(log: &Log) -> KeyGraph {
-    log.state().keys.unwrap()
-}
-
-/// Has the founder bring a key that replaces others.
-fn rotate(log: &mut Log, keyring: &mut Keyring, parents: &[KeyId]) -> KeyId {
-    let key = Key([log.entries.len() as u8; 32]);
-    let new_key = keyring.successor(&key, parents).ok();
-    let id = log
-        .add_with(0, Body::Rotate {}, |entry| entry.content.new_key = new_key)
-        .id;
-    keyring.insert(id, key);
-    id
-}
-
-fn share(log: &mut Log, keyring: &Keyring, id: KeyId, secret: &Key) -> Entry {
-    let mut slots = keyring.share(id, &Key(PSK), &[public_key(secret)], &mut rng());
-    log.add(0, slots.remove(0))
+fn last(stage: &Stage, is_wanted: fn(&Body) -> bool) -> Entry {
+    stage
+        .all
+        .iter()
+        .rfind(|one| is_wanted(&one.content.body))
+        .unwrap()
+        .clone()
 }
 
 #[test]
@@ -58,7 +45,14 @@ fn each_type_has_keys_exactly_where_it_must() {
     // Without and with keys, in a public community and in a private one.
     for (body, expected) in [
         (Body::Setting {}, [false, false, false, true]),
-        (Body::Slots { key, slots }, [false, false, true, true]),
+        (
+            Body::Slots {
+                key,
+                slots,
+                xwing: false,
+            },
+            [false, false, true, true],
+        ),
         (
             Body::Member {
                 name: name.clone(),
@@ -82,80 +76,302 @@ fn each_type_has_keys_exactly_where_it_must() {
 }
 
 #[test]
-fn a_missing_ancestor_makes_the_graph_incomplete() {
-    let (mut log, mut keyring) = (private(), Keyring::default());
-    let first = rotate(&mut log, &mut keyring, &[]);
-    let second = rotate(&mut log, &mut keyring, &[first]);
-    let whole = graph(&log);
-    assert!(whole.is_complete && whole.is_replaced(first) && !whole.is_replaced(second));
-    assert!(!whole.is_dangling(second) && !whole.is_dangling(MESSAGE));
-    log.entries.retain(|entry| entry.id != first);
-    let broken = graph(&log);
-    assert!(!broken.is_complete && broken.is_dangling(second) && !broken.contains(first));
-}
-
-#[test]
-fn holders_keep_the_ancestors_of_a_key_and_the_slots_of_the_heads() {
-    let (mut log, mut keyring) = (private(), Keyring::default());
-    let secret = Key([1; 32]);
-    let new_key = Some(NewKey {
-        check: MESSAGE,
-        parents: Vec::new(),
-    });
-    let [ancestor, stray] = [1, 2].map(|person| {
-        log.add_with(person, Body::Rotate {}, |entry| {
-            entry.content.new_key.clone_from(&new_key)
-        })
-    });
-    let first = rotate(&mut log, &mut keyring, &[ancestor.id]);
-    let slots = share(&mut log, &keyring, first, &secret);
-    let verdicts = |log: &Log| [&ancestor, &stray, &slots].map(|one| log.state().weigh(one));
-    assert_eq!(verdicts(&log), [Shown, Refused, Shown]);
-    assert_eq!(
-        graph(&log).recipients(first),
-        [public_key(&secret).tag()].into()
+fn a_newcomer_with_the_links_key_gives_herself_a_slot_and_makes_no_key() {
+    let (stage, [ada, bob]) = club(true);
+    assert_eq!(ada.plan(&stage), bob.plan(&stage));
+    assert_eq!(bob.keyring.ids().count(), 1);
+    let mut own = Keyring::default();
+    assert!(
+        own.learn(&ada.graph(&stage), &Key([0; 32]), &bob.secrets)
+            .is_empty()
     );
-    rotate(&mut log, &mut keyring, &[first]);
-    assert_eq!(verdicts(&log), [Shown, Refused, Refused]);
-    assert!(graph(&log).recipients(first).is_empty());
+    assert_eq!(own.learn(&ada.graph(&stage), &PSK, &bob.secrets).len(), 1);
+    assert!(own.learn(&ada.graph(&stage), &PSK, &bob.secrets).is_empty());
 }
 
 #[test]
-fn a_newcomer_learns_the_keys_that_their_successors_wrap() {
-    let (mut log, mut keyring) = (private(), Keyring::default());
-    let secret = Key([1; 32]);
-    let lost = rotate(&mut log, &mut keyring, &[]);
-    let mut other = Keyring::default();
-    let second = rotate(&mut log, &mut other, &[lost]);
-    let third = rotate(&mut log, &mut other, &[second]);
-    share(&mut log, &other, third, &secret);
-    let graph = graph(&log);
-    let secrets = [secret];
-    let mut newcomer = Keyring::default();
-    assert!(newcomer.learn(&graph, &Key([0; 32]), &secrets).is_empty());
-    assert_eq!(
-        newcomer.learn(&graph, &Key(PSK), &secrets),
-        [second, third].into()
+fn after_a_departure_a_newcomer_talks_at_once_and_gets_the_rest_from_the_next_member() {
+    let (mut stage, [mut ada, mut bob]) = club(true);
+    let stage = &mut stage;
+    ada.post(stage, "Before");
+    bob.write(stage, Body::Leave {});
+    ada.receive(stage, &stage.all);
+    ada.post(stage, "After");
+    let mut cy = Device::new(2, 0);
+    cy.join(stage, &stage.all.clone());
+    // One slot for the earlier key reaches all members, and one is her own.
+    assert!(matches!(cy.plan(stage), Plan::Replace(recipients) if recipients.len() == 2));
+    cy.post(stage, "Hello");
+    assert_eq!(texts(&cy.keyring, &stage.all), ["Before", "Hello"]);
+    ada.receive(stage, &stage.all);
+    ada.key(stage);
+    cy.receive(stage, &stage.all);
+    for device in [&ada, &cy] {
+        assert_eq!(
+            texts(&device.keyring, &stage.all),
+            ["Before", "After", "Hello"]
+        );
+    }
+}
+
+#[test]
+fn holders_keep_the_slots_of_a_spent_key_until_a_current_one_wraps_it_and_an_open_links_longer() {
+    let (mut stage, [mut ada, mut bob]) = club(true);
+    let stage = &mut stage;
+    let slots = Vec::from_iter(
+        stage
+            .all
+            .iter()
+            .filter(|one| matches!(one.content.body, Body::Slots { .. }))
+            .cloned(),
     );
-    assert!(newcomer.learn(&graph, &Key(PSK), &secrets).is_empty());
-    assert!(newcomer.unreachable(&graph).is_empty());
-    assert_eq!(keyring.unreachable(&graph), [lost]);
+    let verdicts = |ada: &Device, stage: &Stage| {
+        Vec::from_iter(slots.iter().map(|one| ada.state(stage).weigh(one)))
+    };
+    bob.write(stage, Body::Leave {});
+    ada.receive(stage, &stage.all);
+    assert_eq!(verdicts(&ada, stage), [Shown; 3]);
+    ada.key(stage);
+    assert_eq!(verdicts(&ada, stage), [Refused, Shown, Refused]);
+    ada.write(
+        stage,
+        Body::Revoke {
+            link: stage.cast.pass(0, 0).link,
+        },
+    );
+    ada.key(stage);
+    assert_eq!(verdicts(&ada, stage), [Refused; 3]);
 }
 
 #[test]
-fn writing_and_reading_need_all_heads() {
-    let (mut log, mut keyring) = (private(), Keyring::default());
-    assert!(!keyring.has_heads(&graph(&log)));
-    rotate(&mut log, &mut keyring, &[]);
-    let behind = keyring.clone();
-    rotate(&mut log, &mut keyring, &[]);
-    let graph = graph(&log);
-    assert!(keyring.has_heads(&graph) && !behind.has_heads(&graph));
-    let mut entry = log.next(1, item(Kind::Post, NOW));
-    let files = FileKeys::new();
-    let sealed = keyring.seal(&graph, entry.author, entry.content, &files, &mut rng());
-    entry.content = sealed.unwrap();
-    assert!(keyring.can_open(&entry) && !behind.can_open(&entry));
+fn a_key_whose_ban_is_withheld_is_read_but_neither_used_nor_handed_on() {
+    let (mut stage, [mut ada, mut bob, eve]) = club(true);
+    let stage = &mut stage;
+    ada.ban(stage, 2);
+    ada.post(stage, "Not for Eve");
+    let mut served = stage.all.clone();
+    served.retain(|one| !one.content.body.is_removal());
+    bob.receive(stage, &served);
+    bob.post(stage, "From Bob");
+    assert_eq!(texts(&bob.keyring, &stage.all), ["Not for Eve", "From Bob"]);
+    assert_eq!(stage.decrypt(eve.keyring, &eve.secrets), ["From Bob"]);
+}
+
+#[test]
+fn nobody_writes_with_the_key_of_someone_who_has_left_whatever_it_claims() {
+    let (mut stage, [mut ada, mut eve]) = club(true);
+    let stage = &mut stage;
+    eve.write(stage, Body::Leave {});
+    let key = stage.rng.key();
+    let roster = eve.roster(stage);
+    let id = eve.write(stage, eve.graph(stage).new_key(&key, &roster).unwrap());
+    let all = [&ada, &eve].map(|one| Recipient::of(&one.secrets[0].key, false).unwrap());
+    for body in share(id, &key, &PSK, &all, &mut stage.rng) {
+        eve.write(stage, body);
+    }
+    ada.receive(stage, &stage.all);
+    assert!(ada.keyring.contains(id));
+    ada.post(stage, "Not for Eve");
+    assert_eq!(stage.decrypt(eve.keyring, &eve.secrets), [""; 0]);
+}
+
+#[test]
+fn the_maker_of_a_current_key_is_listed_even_without_a_member_key() {
+    let (mut stage, [mut ada]) = club(true);
+    let stage = &mut stage;
+    let mut eve = Device::new(1, 0);
+    eve.join(stage, &stage.all.clone());
+    stage.all.pop();
+    eve.write(
+        stage,
+        eve.graph(stage)
+            .new_key(&Key([1; 32]), &eve.roster(stage))
+            .unwrap(),
+    );
+    ada.receive(stage, &stage.all);
+    assert!(
+        ada.state(stage)
+            .members(&ada.log)
+            .contains_key(&stage.cast.accounts[1])
+    );
+}
+
+#[test]
+fn a_device_with_a_bad_slot_replaces_the_key_for_everyone() {
+    let (mut stage, [mut ada, mut bob, mut cy, mut dee]) = club(false);
+    let stage = &mut stage;
+    dee.write(stage, Body::Leave {});
+    cy.receive(stage, &stage.all);
+    stage.spoils_slot = true;
+    let bad = cy.key(stage);
+    ada.receive(stage, &stage.all);
+    bob.receive(stage, &stage.all);
+    let (victim, other) = if ada.keyring.contains(bad) {
+        (&mut bob, &mut ada)
+    } else {
+        (&mut ada, &mut bob)
+    };
+    assert!(!victim.keyring.contains(bad));
+    assert!(matches!(victim.plan(stage), Plan::Replace(recipients) if recipients.len() == 3));
+    let good = victim.key(stage);
+    other.receive(stage, &stage.all);
+    assert_eq!(other.plan(stage), Plan::Use(good));
+}
+
+#[test]
+fn a_false_wrap_withholds_no_history() {
+    let (mut stage, [mut ada, mut bob, mut eve]) = club(true);
+    let stage = &mut stage;
+    let old = ada.key(stage);
+    bob.write(stage, Body::Leave {});
+    eve.receive(stage, &stage.all);
+    let key = eve.key(stage);
+    stage.all.pop();
+    eve.write(
+        stage,
+        Body::Wraps {
+            key,
+            wraps: vec![(old, Wrapped([0; 48]))],
+        },
+    );
+    ada.receive(stage, &stage.all);
+    let wraps = ada.keyring.history(&ada.graph(stage), key).unwrap();
+    assert!(
+        matches!(&wraps[..], [Body::Wraps { wraps, .. }] if wraps.len() == 1 && wraps[0].0 == old)
+    );
+}
+
+#[test]
+fn a_key_lasts_until_a_recipient_has_replaced_its_prekey_twice() {
+    let (mut stage, [mut ada, mut bob]) = club(false);
+    let stage = &mut stage;
+    let key = ada.key(stage);
+    let mut plans = Vec::new();
+    for _ in 0..2 {
+        bob.publish(stage);
+        ada.receive(stage, &stage.all);
+        plans.push(ada.plan(stage));
+    }
+    let is_direct = |all: &[Recipient]| all.len() == 2 && all.iter().all(|one| one.xwing.is_some());
+    assert!(
+        matches!(&plans[..], [Plan::Use(same), Plan::Replace(all)] if *same == key && is_direct(all))
+    );
+    bob.keyring.erase_before(1);
+    assert!(bob.keyring.contains(key));
+    bob.keyring.erase_before(2);
+    assert_eq!(bob.keyring, Keyring::default());
+}
+
+#[test]
+fn slots_are_x_wing_up_to_250_devices() {
+    let (stage, [ada]) = club(false);
+    let state = ada.state(&stage);
+    let own = Recipient::of(&ada.secrets[0].key, true).unwrap();
+    let device = |number: u8| {
+        let prekey = Some(Prekey {
+            serial: 0,
+            xwing: XWingKey(vec![0; 1_216]),
+        });
+        let mut entry = last(&stage, |body| matches!(body, Body::MemberKey { .. }));
+        entry.author = Account([number; 20]);
+        entry.content.pass = Some(stage.cast.pass(1, 0));
+        entry.content.body = Body::MemberKey {
+            key: PublicKey([number; 32]),
+            withdrawn: false,
+            prekey,
+        };
+        entry
+    };
+    for (others, has_xwing) in [(249, true), (250, false)] {
+        let roster = state.roster(&Vec::from_iter((0..others).map(device)), &own);
+        let plan = ada.keyring.plan(state.keys.as_ref().unwrap(), &roster);
+        assert!(
+            matches!(plan, Plan::Replace(all) if all.iter().all(|one| one.xwing.is_some() == has_xwing))
+        );
+    }
+}
+
+#[test]
+fn a_key_after_a_thousand_removals_names_them_in_several_steps() {
+    let (mut stage, [mut ada]) = club(true);
+    let stage = &mut stage;
+    let content = ada.content(stage, Body::Revoke { link: ACCOUNT });
+    for _ in 0..1_000 {
+        let entry = ada.sign(stage, content.clone());
+        ada.log.push(entry);
+    }
+    ada.post(stage, "Still here");
+    assert!(ada.log.iter().all(|one| one.content.body.is_valid()));
+}
+
+#[test]
+fn after_a_ban_an_earlier_link_needs_approval_and_a_later_one_does_not() {
+    let (mut stage, [mut ada, _]) = club(true);
+    let stage = &mut stage;
+    ada.ban(stage, 1);
+    ada.make_link(stage, 1);
+    let [mut cy, mut dee, mut eve] = [2, 3, 4].map(|person| Device::new(person, 0));
+    eve.link = 1;
+    let requests = [&mut cy, &mut dee, &mut eve].map(|one| {
+        one.join(stage, &stage.all.clone());
+        last(stage, |body| matches!(body, Body::MemberKey { .. }))
+    });
+    ada.receive(stage, &stage.all);
+    assert_eq!(
+        requests.each_ref().map(|one| ada.state(stage).weigh(one)),
+        [Held, Held, Shown]
+    );
+    ada.post(stage, "For members");
+    assert_eq!(
+        stage.decrypt(Keyring::default(), &[link_secret(0), cy.secrets[0].clone()]),
+        [""; 0]
+    );
+    let tags =
+        [2, 3].map(|person| vec![member_tag(stage.cast.id, stage.cast.accounts[person], None)]);
+    let [members, declined] = tags;
+    ada.write(stage, Body::Admit { members });
+    ada.write(stage, Body::Decline { members: declined });
+    assert_eq!(
+        requests.each_ref().map(|one| ada.state(stage).weigh(one)),
+        [Shown, Refused, Shown]
+    );
+    ada.key(stage);
+    assert_eq!(
+        stage.decrypt(Keyring::default(), &cy.secrets),
+        ["For members"]
+    );
+}
+
+#[test]
+fn a_ban_that_erases_drops_the_members_keys_unless_a_later_one_needs_them() {
+    let (mut stage, [mut ada, mut bob, mut eve]) = club(true);
+    let stage = &mut stage;
+    bob.write(stage, Body::Leave {});
+    eve.receive(stage, &stage.all);
+    eve.key(stage);
+    let key = last(stage, |body| matches!(body, Body::Key { .. }));
+    ada.receive(stage, &stage.all);
+    ada.write(
+        stage,
+        Body::Ban {
+            account: stage.cast.accounts[2],
+            keep: Vec::new(),
+        },
+    );
+    assert_eq!(ada.state(stage).weigh(&key), Refused);
+    ada.key(stage);
+    assert_eq!(ada.state(stage).weigh(&key), Shown);
+}
+
+#[test]
+fn a_stored_keyring_of_version_0_5_opens() {
+    let stored = serde_json::json!({ "AQEBAQEBAQEBAQEBAQEBAQ": PSK });
+    let keyring: Keyring = serde_json::from_value(stored.clone()).unwrap();
+    assert_eq!(
+        keyring.get(ourspace_e2ee::chat::MessageId([1; 16])),
+        Some(&PSK)
+    );
+    assert_eq!(serde_json::json!(keyring), stored);
 }
 
 #[test]
@@ -163,9 +379,17 @@ fn a_member_has_the_16_latest_keys_of_their_newest_epoch() {
     let mut log = private();
     let mut publish = |person, epoch, number: u8, withdrawn| {
         let key = PublicKey([number; 32]);
-        log.add_with(person, Body::MemberKey { key, withdrawn }, |entry| {
-            (entry.epoch, entry.date) = (epoch, number.into());
-        });
+        log.add_with(
+            person,
+            Body::MemberKey {
+                key,
+                withdrawn,
+                prekey: None,
+            },
+            |entry| {
+                (entry.epoch, entry.date) = (epoch, number.into());
+            },
+        );
     };
     publish(1, 0, 99, false);
     (0..18).for_each(|number| publish(1, 1, number, false));
@@ -184,10 +408,7 @@ fn a_hint_depends_on_the_pre_shared_key_and_the_member() {
     let community = GroupId([1; 32]);
     let derive = |base: Key| Key(base.derive(&[b"ourspace/community-hint/1", &ACCOUNT.0]));
     assert_eq!(hint_key(community, None, ACCOUNT), derive(Key(community.0)));
-    let key = hint_key(community, Some(&Key(PSK)), ACCOUNT);
-    assert_eq!(key, derive(Key(PSK)));
-    assert_ne!(
-        Hint::new(&key, ACCOUNT, ID),
-        Hint::new(&Key(PSK), ACCOUNT, ID)
-    );
+    let key = hint_key(community, Some(&PSK), ACCOUNT);
+    assert_eq!(key, derive(PSK));
+    assert_ne!(Hint::new(&key, ACCOUNT, ID), Hint::new(&PSK, ACCOUNT, ID));
 }

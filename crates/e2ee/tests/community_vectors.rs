@@ -73,6 +73,7 @@ fn contents(cast: &Cast) -> Vec<Case> {
             cast.draft(
                 1,
                 Body::Create {
+                    no_history: false,
                     salt: SALT,
                     psk: None,
                 },

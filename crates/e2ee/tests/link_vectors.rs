@@ -159,9 +159,9 @@ fn operations(all: &mut Vec<Value>) {
             kept_at(&"b".repeat(52)),
         ),
         (
-            "link with 251 uses",
+            "link with 1001 uses",
             "content",
-            Operation::Link(terms("poster", Some(251))),
+            Operation::Link(terms("poster", Some(1_001))),
         ),
         ("revocation", "valid", revocation("poster")),
         ("join with a pass", "valid", join(pass("poster", &bea, 1))),

@@ -32,6 +32,8 @@ pub struct Cast {
     pub id: GroupId,
     /// The people's accounts.
     pub accounts: Vec<Account>,
+    /// Whether its newcomers get no earlier keys.
+    pub no_history: bool,
     psk: Option<MessageId>,
     /// Each account has two devices.
     devices: Vec<[Account; 2]>,
@@ -101,6 +103,7 @@ impl Cast {
                 .map(|account| ["a", "b", "c"].map(|link| pass(*account, link)))
                 .collect(),
             accounts,
+            no_history: false,
             psk,
         }
     }
@@ -113,6 +116,7 @@ impl Cast {
             Body::Create {
                 salt: SALT,
                 psk: self.psk,
+                no_history: self.no_history,
             },
         )
     }

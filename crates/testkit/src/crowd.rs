@@ -4,7 +4,7 @@
 
 use ourspace_e2ee::{
     Rng,
-    community::{Body, Community, Content, Entry, KeyGraph, Keyring, public_key},
+    community::{Body, Community, Content, Entry, KeyId, Keyring, Secret, public_key},
     group::{GroupId, Pass},
     invitation::Invitation,
     post::FileKeys,
@@ -12,6 +12,7 @@ use ourspace_e2ee::{
 use ourspace_protocol::{
     feed::model::{Item, ItemId},
     grant::SignedGrant,
+    host::community::Proof,
     seams::Signer,
     time::Millis,
 };
@@ -30,7 +31,7 @@ struct Member {
 pub struct Crowd {
     id: GroupId,
     members: Vec<Member>,
-    keys: Option<(KeyGraph, Keyring)>,
+    keys: Option<(KeyId, Keyring)>,
     rng: Rng,
 }
 
@@ -56,8 +57,16 @@ impl Crowd {
         let keys = Community::of(id, state).unwrap().keys.map(|graph| {
             let secret = invitation.ticket.community_secret();
             let mut keyring = Keyring::default();
-            keyring.learn(&graph, &graph.psk(&secret).unwrap(), &[secret]);
-            (graph, keyring)
+            let psk = graph.psk(&secret).unwrap();
+            keyring.learn(
+                &graph,
+                &psk,
+                &[Secret {
+                    key: secret,
+                    serial: None,
+                }],
+            );
+            (*graph.heads.first().unwrap(), keyring)
         });
         Self {
             id,
@@ -65,6 +74,13 @@ impl Crowd {
             keys,
             rng: Rng::new([1; 32]),
         }
+    }
+
+    /// The first member's proof for two empty peer IDs. Once a holder has that member's key, it takes the rest from them.
+    #[must_use]
+    pub fn proof(&self) -> Proof {
+        let Member { grant, device, .. } = &self.members[0];
+        Proof::sign(grant, ("", ""), |digest| device.sign(digest))
     }
 
     fn sign(&mut self, number: usize, date: Millis, body: Body) -> Vec<u8> {
@@ -75,10 +91,10 @@ impl Crowd {
             name: Some(format!("Member {number}")),
             ..Content::new(self.id, body)
         };
-        if let Some((graph, keyring)) = &self.keys {
+        if let Some((key, keyring)) = &self.keys {
             let author = member.grant.grant.account;
             content = keyring
-                .seal(graph, author, content, &FileKeys::new(), &mut self.rng)
+                .seal(*key, author, content, &FileKeys::new(), &mut self.rng)
                 .unwrap();
         }
         content.sign(date, &member.grant, &member.device).unwrap()
@@ -90,14 +106,7 @@ impl Crowd {
         let mut keys = Vec::new();
         for number in 0..self.keys.as_ref().map_or(0, |_| self.members.len()) {
             let key = public_key(&self.rng.key());
-            keys.push(self.sign(
-                number,
-                date_of(0),
-                Body::MemberKey {
-                    key,
-                    withdrawn: false,
-                },
-            ));
+            keys.push(self.sign(number, date_of(0), Body::member_key(key)));
         }
         keys.into_iter().chain((0..posts).map(move |number| {
             let id = ItemId(*(number as u128).to_le_bytes().first_chunk().unwrap());

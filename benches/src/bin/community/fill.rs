@@ -27,10 +27,13 @@ pub(super) fn run(mirror: &Path, link: &str, size: Size) -> Result<GroupId> {
     drop(reader);
     let link_key = SecretKey::from_bytes(&invitation.ticket.link_key().0)?;
     let crowd = Crowd::new(&invitation, &link_key, &state, size.members);
-    for page in Vec::from_iter(crowd.history(size.posts, node.now()).map(Blob)).chunks(200) {
+    let proof = Some(crowd.proof());
+    let all = Vec::from_iter(crowd.history(size.posts, node.now()).map(Blob));
+    let (first, rest) = all.split_at(1);
+    for page in [first].into_iter().chain(rest.chunks(200)) {
         let call = Call {
             id: id.0,
-            proof: None,
+            proof: proof.clone(),
             action: Action::Put(page.to_vec()),
         };
         let response = node

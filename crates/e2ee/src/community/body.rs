@@ -15,7 +15,9 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::keys::{KeyId, MAX_SLOTS, PublicKey, SLOT_BYTES};
+use super::keys::{
+    KeyId, MAX_WRAPS, Prekey, PublicKey, Recipient, SLOTS_BYTES, Wrapped, XWingKey, slot_bytes,
+};
 use crate::{
     chat::MessageId,
     encoding,
@@ -102,6 +104,9 @@ pub enum Body {
         /// In a private community: the check value of its pre-shared key.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         psk: Option<MessageId>,
+        /// In a private community: whether newcomers get no earlier keys, and devices erase theirs.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        no_history: bool,
     },
 
     // A moderator's decisions.
@@ -120,6 +125,10 @@ pub enum Body {
     },
     /// Makes those with these [tags](super::member_tag) members, whatever becomes of their link.
     Admit {
+        members: Vec<MessageId>,
+    },
+    /// Turns down those with these tags who wait for approval.
+    Decline {
         members: Vec<MessageId>,
     },
     Approve {
@@ -193,21 +202,41 @@ pub enum Body {
     // Only in a private community.
     /// An encrypted `name`, `rules`, `picture` or `chats`.
     Setting {},
-    /// Only brings a new key.
+    /// Only brings a key of version 0.5.
     Rotate {},
-    /// Gives a key to some members and links.
+    /// A new key, which any member can make.
+    Key {
+        check: MessageId,
+        /// What later keys are encrypted to.
+        public: Recipient,
+        /// The keys that it follows, and the removals that its maker has honored besides theirs.
+        after: Vec<MessageId>,
+    },
+    /// Encrypts earlier keys with a later one, so that a newcomer reads the history.
+    Wraps {
+        key: KeyId,
+        wraps: Vec<(KeyId, Wrapped)>,
+    },
+    /// Ends the author's membership with this entry's salt.
+    Leave {},
+    /// Gives a key to some devices, links and earlier keys.
     Slots {
         key: KeyId,
         #[serde(with = "encoding::base64")]
         slots: Vec<u8>,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        xwing: bool,
     },
     /// An encrypted `item`.
     SealedItem(ItemHeader),
-    /// Makes the author a recipient of keys, or ends that.
+    /// Makes the author's device a recipient of keys.
     MemberKey {
         key: PublicKey,
-        #[serde(default)]
+        /// How version 0.5 left.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         withdrawn: bool,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        prekey: Option<Prekey>,
     },
 
     /// An entry of a later release. It has no effect.
@@ -241,6 +270,35 @@ impl Body {
         )
     }
 
+    /// The entry that publishes a device's key in a community with history.
+    pub fn member_key(key: PublicKey) -> Self {
+        Self::MemberKey {
+            key,
+            withdrawn: false,
+            prekey: None,
+        }
+    }
+
+    /// Whether it makes a key or hands one on.
+    pub fn is_key_material(&self) -> bool {
+        matches!(
+            self,
+            Self::Key { .. } | Self::Slots { .. } | Self::Wraps { .. }
+        )
+    }
+
+    /// Whether it can take the right to read from someone who has had a key.
+    pub fn is_removal(&self) -> bool {
+        matches!(
+            self,
+            Self::Ban { .. }
+                | Self::Dismiss { .. }
+                | Self::Revoke { .. }
+                | Self::Leave {}
+                | Self::RevokeDevices { .. }
+        )
+    }
+
     /// Whether it is a decision that a private community encrypts.
     pub fn is_setting(&self) -> bool {
         matches!(
@@ -264,8 +322,15 @@ impl Body {
 
     pub fn is_valid(&self) -> bool {
         match self {
-            Self::Slots { slots, .. } => {
-                slots.len().is_multiple_of(SLOT_BYTES) && slots.len() <= MAX_SLOTS * SLOT_BYTES
+            Self::Slots { slots, xwing, .. } => {
+                slots.len().is_multiple_of(slot_bytes(*xwing)) && slots.len() <= SLOTS_BYTES
+            }
+            Self::Key { public, after, .. } => {
+                after.len() <= MAX_LISTED && public.xwing.as_ref().is_none_or(XWingKey::is_valid)
+            }
+            Self::Wraps { wraps, .. } => wraps.len() <= MAX_WRAPS,
+            Self::MemberKey { prekey, .. } => {
+                prekey.as_ref().is_none_or(|one| one.xwing.is_valid())
             }
             Self::SealedItem(header) => {
                 header.kind != Kind::Repost
@@ -274,6 +339,7 @@ impl Body {
             }
             Self::Dismiss { keep: ids, .. }
             | Self::Ban { keep: ids, .. }
+            | Self::Decline { members: ids }
             | Self::Admit { members: ids } => ids.len() <= MAX_LISTED,
             Self::Approve { accounts } => accounts.len() <= MAX_LISTED,
             Self::RevokeDevices { devices, keep } => devices.len().max(keep.len()) <= MAX_LISTED,

@@ -76,10 +76,10 @@ pub struct Content {
     /// One more than that of the entry that this replaces. Dates are claims, and decide nothing between those.
     #[serde(default)]
     pub round: u32,
-    /// In a private community: the key that a `ban`, `dismiss` or `rotate` brings.
+    /// In a private community of version 0.5: the key that a `ban`, `dismiss` or `rotate` brings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_key: Option<NewKey>,
-    /// The same for a `link`.
+    /// In a private community: what makes a `link` a recipient of keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access: Option<LinkAccess>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -130,10 +130,13 @@ impl Content {
             && content.has_valid_keys()
             && content.hints.len() <= MAX_HINTS
             && match content.body {
-                Body::Create { salt, psk: None } => community_id(author, salt) == content.community,
+                Body::Create {
+                    salt, psk: None, ..
+                } => community_id(author, salt) == content.community,
                 Body::Create {
                     salt,
                     psk: Some(psk),
+                    ..
                 } => private_community_id(author, salt, psk) == content.community,
                 _ => true,
             };
@@ -169,9 +172,10 @@ impl Content {
         let has_keys = self.sealed.is_some() || self.new_key.is_some() || self.access.is_some();
         match &self.body {
             Body::Setting {} | Body::Rotate {} | Body::SealedItem(_) => is_private && has_keys,
-            Body::Slots { .. } | Body::MemberKey { .. } => is_private,
+            Body::MemberKey { .. } | Body::Leave {} | Body::Decline { .. } => is_private,
+            body if body.is_key_material() => is_private,
             Body::JoinButton { .. } | Body::Member { .. } => !is_private,
-            Body::Item { .. } | Body::Ban { .. } | Body::Link(_) => is_private == has_keys,
+            Body::Item { .. } | Body::Link(_) => is_private == has_keys,
             body if body.is_setting() => is_private == has_keys,
             _ => is_private || !has_keys,
         }

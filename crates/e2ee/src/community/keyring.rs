@@ -1,366 +1,244 @@
-//! A member's keys of a private community, and the encryption of its entries (spec 19.10).
+//! A device's keys of a private community: how it learns them, and which one it writes with (spec 19.10).
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hpke::{
-    Deserializable as _, Kem, OpModeR, OpModeS, Serializable as _, aead::ChaCha20Poly1305,
-    kdf::HkdfSha256, kem::X25519HkdfSha256 as X25519,
-};
-use ourspace_protocol::{account::Account, hash::sha256};
 use serde::{Deserialize, Serialize};
-use zeroize::Zeroizing;
 
 use super::{
-    body::{Body, ItemHeader, is_name},
-    entry::{Content, Entry},
-    key_graph::KeyGraph,
-    keys::{
-        KeyId, LinkAccess, MAX_NAMED, MAX_SLOTS, NewKey, PublicKey, SLOT_BYTES, Sealed, Wrapped,
-    },
+    body::{Body, MAX_LISTED},
+    key_graph::{KeyGraph, closure},
+    keys::{KeyId, MAX_WRAPS, Recipient, SlotTag},
+    roster::Roster,
+    slots::{check_value, public_key, unwrap, wrap},
 };
-use crate::{
-    Invalid, Key, Rng,
-    chat::MessageId,
-    post::{Avatar, FileKeys},
-};
+use crate::{Invalid, Key};
 
-const CHECK: &[u8] = b"ourspace/community-check/1";
-const MASK: &[u8] = b"ourspace/community-mask/1";
-const SLOT: &[u8] = b"ourspace/community-slot/1";
-const WRAP: &[u8] = b"ourspace/community-wrap/1";
-const CONTENT: &[u8] = b"ourspace/community-content/1";
-/// Plaintexts are padded to a multiple of this.
-const PADDING: usize = 256;
+const SECRET: &[u8] = b"ourspace/community-key-secret/1";
+/// The most slots of one key that a secret is tried on. A bad one must not cost readers much.
+const MAX_ATTEMPTS: usize = 8;
 
-#[derive(Serialize, Deserialize)]
-struct Plaintext {
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    name: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    avatar: Option<Avatar>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    body: Option<Body>,
-    #[serde(default, skip_serializing_if = "FileKeys::is_empty")]
-    files: FileKeys,
+/// A secret that slots are encrypted to.
+#[derive(Clone, Debug)]
+pub struct Secret {
+    pub key: Key,
+    /// For a prekey. The keys that it opens are erased with it.
+    pub serial: Option<u64>,
 }
 
-/// An entry with its plaintext in place, and the keys of its item's files.
-#[derive(Debug)]
-pub struct Opened {
-    pub entry: Entry,
-    pub files: FileKeys,
-}
-
-pub fn check_value(key: &Key) -> MessageId {
-    MessageId(key.derive(&[CHECK]))
-}
-
-/// The public key of a member's or a link's secret.
-pub fn public_key(secret: &Key) -> PublicKey {
-    PublicKey(X25519::derive_keypair(&secret.0).1.to_bytes().into())
-}
-
-fn wrap(key: &Key, with: &Key, context: &[u8]) -> Result<Wrapped, Invalid> {
-    let mut bytes = key.0.to_vec();
-    Key(with.derive(&[WRAP, context])).seal(0, &[], &mut bytes)?;
-    bytes.try_into().map(Wrapped).map_err(|_| Invalid::Format)
-}
-
-fn unwrap(wrapped: Wrapped, with: &Key, context: &[u8]) -> Option<Key> {
-    let mut bytes = Zeroizing::new(wrapped.0.to_vec());
-    Key(with.derive(&[WRAP, context]))
-        .open(0, &[], &mut bytes)
-        .ok()?;
-    bytes.as_slice().try_into().ok().map(Key)
-}
-
-/// Masks or unmasks the key in a slot. Breaking X25519 is of no use to someone who has never had a link.
-fn mask(mut key: Key, psk: &Key, id: KeyId) -> Key {
-    let pad = Key(psk.derive(&[MASK, &id.0]));
-    key.0
-        .iter_mut()
-        .zip(&pad.0)
-        .for_each(|(byte, pad)| *byte ^= pad);
-    key
-}
-
-fn open_slot(slot: &[u8], secret: &Key, id: KeyId) -> Option<Key> {
-    let (enc, ciphertext) = slot.split_at_checked(32)?;
-    let opened = hpke::single_shot_open::<ChaCha20Poly1305, HkdfSha256, X25519>(
-        &OpModeR::Base,
-        &X25519::derive_keypair(&secret.0).0,
-        &<X25519 as Kem>::EncappedKey::from_bytes(enc).ok()?,
-        &[SLOT, &id.0].concat(),
-        ciphertext,
-        &[],
-    );
-    Zeroizing::new(opened.ok()?)
-        .as_slice()
-        .try_into()
-        .ok()
-        .map(Key)
-}
-
-/// A slot, which for a public key of low order has zeros after its tag.
-fn seal_slot(masked: &Key, to: PublicKey, id: KeyId, rng: &mut Rng) -> Vec<u8> {
-    let sealed = <X25519 as Kem>::PublicKey::from_bytes(&to.0).and_then(|public| {
-        hpke::single_shot_seal_with_rng::<ChaCha20Poly1305, HkdfSha256, X25519>(
-            &OpModeS::Base,
-            &public,
-            &[SLOT, &id.0].concat(),
-            &masked.0,
-            &[],
-            &mut rng.0,
-        )
-    });
-    let mut slot = to.tag().to_vec();
-    if let Ok((enc, ciphertext)) = sealed {
-        slot.extend(enc.to_bytes().into_iter().chain(ciphertext));
-    }
-    slot.resize(SLOT_BYTES, 0);
-    slot
-}
-
-impl KeyGraph {
-    /// The pre-shared key that a link's secret opens.
-    pub fn psk(&self, link_secret: &Key) -> Option<Key> {
-        let public = public_key(link_secret);
-        let links = self.links.values().filter(|link| link.key == public);
-        let mut all = links.filter_map(|link| unwrap(link.psk, link_secret, &[]));
-        all.find(|psk| Some(check_value(psk)) == self.psk_check)
-    }
-
-    /// Makes a new link a recipient.
-    pub fn access(&self, link_secret: &Key, psk: &Key) -> Result<LinkAccess, Invalid> {
-        Ok(LinkAccess {
-            key: public_key(link_secret),
-            psk: wrap(psk, link_secret, &[])?,
-            after: self.heads.keys().copied().collect(),
-        })
-    }
+/// What a device has to do before it writes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Plan {
+    /// Nothing: everyone can open this key, and nobody else.
+    Use(KeyId),
+    /// Give a key to those who lack it. Only with history, since it opens what came before.
+    Share(KeyId, Vec<Recipient>),
+    /// Make a key for these devices and earlier keys.
+    Replace(Vec<Recipient>),
 }
 
 /// The keys that a device has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Keyring(BTreeMap<KeyId, Key>);
+pub struct Keyring {
+    #[serde(flatten)]
+    keys: BTreeMap<KeyId, Key>,
+    /// The prekey that has opened each.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    serials: BTreeMap<KeyId, u64>,
+}
+
+/// The secret of the public key that a community key has.
+fn secret_of(key: &Key) -> Key {
+    Key(key.derive(&[SECRET]))
+}
+
+impl KeyGraph {
+    /// The entry that brings a new key. Its slots have to be stored first, or others would replace it.
+    pub fn new_key(&self, key: &Key, roster: &Roster) -> Result<Body, Invalid> {
+        Ok(Body::Key {
+            check: check_value(key),
+            public: Recipient::of(&secret_of(key), roster.has_xwing)?,
+            after: self.next_after(MAX_LISTED),
+        })
+    }
+
+    fn is_key(&self, id: KeyId, key: &Key) -> bool {
+        self.keys
+            .get(&id)
+            .is_some_and(|one| one.check == check_value(key))
+    }
+}
 
 impl Keyring {
-    pub fn insert(&mut self, id: KeyId, key: Key) {
-        self.0.insert(id, key);
+    pub fn get(&self, id: KeyId) -> Option<&Key> {
+        self.keys.get(&id)
     }
 
     pub fn contains(&self, id: KeyId) -> bool {
-        self.0.contains_key(&id)
+        self.keys.contains_key(&id)
     }
 
     pub fn ids(&self) -> impl Iterator<Item = KeyId> {
-        self.0.keys().copied()
+        self.keys.keys().copied()
     }
 
-    /// Whether it has all keys that an entry is encrypted with.
-    pub fn can_open(&self, entry: &Entry) -> bool {
-        let mut keys = entry.content.sealed.iter().flat_map(|one| &one.keys);
-        keys.all(|id| self.contains(*id))
+    /// Erases the keys that prekeys before this serial have opened.
+    pub fn erase_before(&mut self, serial: u64) {
+        for (id, _) in self.serials.extract_if(.., |_, opener| *opener < serial) {
+            self.keys.remove(&id);
+        }
     }
 
-    /// Whether it can encrypt.
-    pub fn has_heads(&self, graph: &KeyGraph) -> bool {
-        (1..=MAX_NAMED).contains(&graph.heads.len())
-            && graph.heads.keys().all(|id| self.contains(*id))
-    }
-
-    /// Adds the keys that some secrets have slots of, and their ancestors. Returns the new ones.
-    pub fn learn(&mut self, graph: &KeyGraph, psk: &Key, secrets: &[Key]) -> BTreeSet<KeyId> {
-        let mut new = BTreeSet::new();
-        let is_valid = |id, key: &Key| {
-            graph
-                .keys
-                .get(&id)
-                .is_some_and(|one| one.check == check_value(key))
-        };
-        for &id in graph.slots.keys() {
-            let open = |secret| {
-                let tag = public_key(secret).tag();
-                let slots = graph
-                    .slots_of(id)
-                    .iter()
-                    .filter_map(|slot| slot.strip_prefix(&tag));
-                let keys = slots.filter_map(|slot| open_slot(slot, secret, id));
-                keys.map(|masked| mask(masked, psk, id))
-                    .find(|key| is_valid(id, key))
-            };
-            if !self.contains(id)
-                && let Some(key) = secrets.iter().find_map(open)
-            {
-                self.insert(id, key);
-                new.insert(id);
+    /// Adds the keys that some secrets have slots of, and all that those lead to. Returns the new ones.
+    pub fn learn(&mut self, graph: &KeyGraph, psk: &Key, secrets: &[Secret]) -> BTreeSet<KeyId> {
+        let old = BTreeSet::from_iter(self.ids());
+        let mut pending = Vec::from_iter(old.iter().copied());
+        // The newest prekey goes first, so that a key lasts as long as it could be opened again.
+        let mut secrets = Vec::from_iter(secrets);
+        secrets.sort_by_key(|one| one.serial);
+        loop {
+            if let Some(id) = pending.pop() {
+                pending.extend(self.follow(graph, psk, id));
+            } else if let Some(secret) = secrets.pop() {
+                pending.extend(self.open_slots(graph, psk, public_key(&secret.key).tag(), secret));
+            } else {
+                return self.ids().filter(|id| !old.contains(id)).collect();
             }
         }
-        let mut pending = Vec::from_iter(self.0.keys().copied());
-        while let Some(child) = pending.pop() {
-            for &(id, wrapped) in graph
-                .keys
-                .get(&child)
-                .into_iter()
-                .flat_map(|one| &one.parents)
+    }
+
+    fn add(&mut self, id: KeyId, key: Key, serial: Option<u64>) {
+        self.keys.insert(id, key);
+        self.serials.extend(serial.map(|serial| (id, serial)));
+    }
+
+    fn open_slots(
+        &mut self,
+        graph: &KeyGraph,
+        psk: &Key,
+        tag: SlotTag,
+        secret: &Secret,
+    ) -> Vec<KeyId> {
+        let mut attempts: BTreeMap<KeyId, usize> = BTreeMap::new();
+        let mut new = Vec::new();
+        for slot in graph.slots.get(&tag).into_iter().flatten() {
+            let count = attempts.entry(slot.key).or_default();
+            *count += 1;
+            if *count <= MAX_ATTEMPTS
+                && !self.contains(slot.key)
+                && let Some(key) = slot
+                    .open(&secret.key, psk)
+                    .filter(|key| graph.is_key(slot.key, key))
             {
-                let key = wrapped
-                    .filter(|_| !self.contains(id))
-                    .zip(self.0.get(&child));
-                let key = key.and_then(|(wrapped, with)| unwrap(wrapped, with, &id.0));
-                if let Some(key) = key.filter(|key| is_valid(id, key)) {
-                    self.insert(id, key);
-                    new.insert(id);
-                    pending.push(id);
-                }
+                self.add(slot.key, key, secret.serial);
+                new.push(slot.key);
             }
         }
         new
     }
 
-    /// Its keys that a newcomer would not get, because their entry was dropped or their successor's maker lacked them.
-    pub fn unreachable(&self, graph: &KeyGraph) -> Vec<KeyId> {
-        let reachable = graph.reachable();
-        self.0
-            .keys()
-            .filter(|id| !reachable.contains(id))
-            .copied()
-            .collect()
-    }
-
-    /// The public part of a key that replaces others, as many as one entry can name.
-    pub fn successor(&self, key: &Key, parents: &[KeyId]) -> Result<NewKey, Invalid> {
-        let parent = |id: &KeyId| {
-            let wrapped = self.0.get(id).map(|parent| wrap(parent, key, &id.0));
-            Ok((*id, wrapped.transpose()?))
-        };
-        let parents = parents.iter().take(MAX_NAMED).map(parent);
-        Ok(NewKey {
-            check: check_value(key),
-            parents: parents.collect::<Result<_, Invalid>>()?,
-        })
-    }
-
-    /// The entries that give one of its keys to some recipients.
-    pub fn share(
-        &self,
-        id: KeyId,
-        psk: &Key,
-        recipients: &[PublicKey],
-        rng: &mut Rng,
-    ) -> Vec<Body> {
-        let Some(key) = self.0.get(&id) else {
+    /// Adds the later keys that are encrypted to a key, and the earlier ones that it wraps.
+    fn follow(&mut self, graph: &KeyGraph, psk: &Key, id: KeyId) -> Vec<KeyId> {
+        let Some(key) = self.get(id).cloned() else {
             return Vec::new();
         };
-        let masked = mask(key.clone(), psk, id);
-        let body = |some: &[PublicKey]| Body::Slots {
-            key: id,
-            slots: some
-                .iter()
-                .flat_map(|to| seal_slot(&masked, *to, id, rng))
-                .collect(),
-        };
-        recipients.chunks(MAX_SLOTS).map(body).collect()
-    }
-
-    fn content_key(&self, sealed: &Sealed) -> Option<Key> {
-        let mut all = Zeroizing::new(Vec::with_capacity(32 * sealed.keys.len()));
-        for id in &sealed.keys {
-            all.extend(self.0.get(id)?.0);
+        let serial = self.serials.get(&id).copied();
+        let mut new = Vec::new();
+        if let Some(public) = graph.keys.get(&id).and_then(|one| one.public.as_ref()) {
+            new = self.open_slots(
+                graph,
+                psk,
+                public.key.tag(),
+                &Secret {
+                    key: secret_of(&key),
+                    serial,
+                },
+            );
         }
-        Some(Key(Key(sha256(&all)).derive(&[CONTENT, &sealed.salt.0])))
-    }
-
-    /// Encrypts the author's name and image, and an item or a setting, with all heads. `None` if one of those is missing.
-    pub fn seal(
-        &self,
-        graph: &KeyGraph,
-        author: Account,
-        mut content: Content,
-        files: &FileKeys,
-        rng: &mut Rng,
-    ) -> Option<Content> {
-        let outer = content.body.outer(files);
-        let plaintext = Plaintext {
-            name: content.name.take(),
-            avatar: content.avatar.take(),
-            body: outer.map(|outer| std::mem::replace(&mut content.body, outer)),
-            files: files.clone(),
-        };
-        let mut sealed = Sealed {
-            keys: graph.heads.keys().copied().collect(),
-            salt: MessageId(rng.bytes()),
-            data: serde_json::to_vec(&plaintext).ok()?,
-        };
-        let key = self
-            .content_key(&sealed)
-            .filter(|_| self.has_heads(graph))?;
-        sealed
-            .data
-            .resize(sealed.data.len().next_multiple_of(PADDING), b' ');
-        key.seal(0, &aad(&content, author), &mut sealed.data).ok()?;
-        content.sealed = Some(sealed);
-        Some(content)
-    }
-
-    /// Decrypts an entry, unless it is not encrypted. `None` if a key is missing.
-    pub fn open(&self, mut entry: Entry) -> Result<Option<Opened>, Invalid> {
-        let mut files = FileKeys::new();
-        if let Some(sealed) = &entry.content.sealed {
-            let Some(key) = self.content_key(sealed) else {
-                return Ok(None);
-            };
-            let mut json = sealed.data.clone();
-            key.open(0, &aad(&entry.content, entry.author), &mut json)?;
-            let plaintext = Plaintext::parse(&json, &entry.content.body)?;
-            entry.content.name = plaintext.name;
-            entry.content.avatar = plaintext.avatar;
-            entry.content.body = plaintext.body.unwrap_or(entry.content.body);
-            files = plaintext.files;
-        }
-        Ok(Some(Opened { entry, files }))
-    }
-}
-
-fn aad(content: &Content, author: Account) -> Vec<u8> {
-    [&content.community.0[..], &author.0].concat()
-}
-
-impl Plaintext {
-    /// Holders judge the outer body, so the plaintext must be what that says.
-    fn parse(json: &[u8], outer: &Body) -> Result<Self, Invalid> {
-        let one: Self = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
-        let is_valid = match &one.body {
-            Some(body) => body.is_valid() && body.outer(&one.files).as_ref() == Some(outer),
-            None => matches!(outer, Body::MemberKey { .. }),
-        };
-        let is_valid = is_valid
-            && one.name.as_deref().is_none_or(is_name)
-            && one.avatar.as_ref().is_none_or(Avatar::is_valid);
-        is_valid.then_some(one).ok_or(Invalid::Content)
-    }
-}
-
-impl Body {
-    /// What stands in for it in a private community; `None` if it is not encrypted.
-    fn outer(&self, keys: &FileKeys) -> Option<Self> {
-        match self {
-            Self::Item { item } => {
-                let files = item.files().map(|file| Some(keys.get(&file.path)?.cid));
-                let mut files = Vec::from_iter(files.flatten());
-                files.sort_unstable_by_key(|cid| *cid.digest());
-                files.dedup();
-                Some(Self::SealedItem(ItemHeader {
-                    files,
-                    ..ItemHeader::of(item)
-                }))
+        for &(other, wrapped) in graph.wraps.get(&id).into_iter().flatten() {
+            if !self.contains(other)
+                && let Some(key) =
+                    unwrap(wrapped, &key, &other.0).filter(|key| graph.is_key(other, key))
+            {
+                self.add(other, key, serial);
+                new.push(other);
             }
-            body => body.is_setting().then_some(Self::Setting {}),
         }
+        new
     }
-}
 
-/// Parses a plaintext for the fuzzer, which cannot forge its encryption.
-pub fn parse_plaintext(json: &[u8], outer: &Body) -> Result<(), Invalid> {
-    Plaintext::parse(json, outer).map(drop)
+    /// Decides which key to write with.
+    pub fn plan(&self, graph: &KeyGraph, roster: &Roster) -> Plan {
+        let mut heads = Vec::from_iter(graph.heads.iter().map(|id| (*id, graph.audience(*id))));
+        // A key that should reach this device and does not may fail others too. They could write with it, so it needs a successor.
+        let is_broken = |(id, audience): &mut (KeyId, BTreeSet<SlotTag>)| {
+            roster.has_own(audience) && !self.contains(*id)
+        };
+        let has_broken = heads.extract_if(.., is_broken).count() > 0;
+        heads.retain(|(_, audience)| audience.is_disjoint(&roster.stale));
+        heads.sort_by_cached_key(|(_, audience)| roster.outside(audience).count());
+        if let Some((id, audience)) = heads
+            .iter()
+            .find(|(id, _)| !has_broken && self.contains(*id))
+        {
+            let lacking = Vec::from_iter(roster.outside(audience).cloned());
+            if lacking.is_empty() {
+                return Plan::Use(*id);
+            } else if graph.has_history {
+                return Plan::Share(*id, lacking);
+            }
+        }
+        let mut reached = BTreeSet::new();
+        let mut recipients = Vec::new();
+        for (id, audience) in heads {
+            let public = graph.keys.get(&id).and_then(|key| key.public.as_ref());
+            if let Some(public) = public.filter(|_| !audience.is_subset(&reached)) {
+                let xwing = public.xwing.clone().filter(|_| roster.has_xwing);
+                recipients.push(Recipient {
+                    key: public.key,
+                    xwing,
+                });
+                reached.extend(audience);
+            }
+        }
+        recipients.extend(roster.outside(&reached).cloned());
+        Plan::Replace(recipients)
+    }
+
+    /// The entries that let everyone who has the key `id` read the history that this device can.
+    pub fn history(&self, graph: &KeyGraph, id: KeyId) -> Result<Vec<Body>, Invalid> {
+        let Some(with) = self.get(id).filter(|_| graph.has_history) else {
+            return Ok(Vec::new());
+        };
+        // Only a wrap that opens counts, so a false one withholds nothing.
+        let opens = |id: KeyId| {
+            let wraps = graph.wraps.get(&id).into_iter().flatten();
+            let is_right = move |(other, wrapped): &&(KeyId, _)| {
+                let key = self
+                    .get(id)
+                    .and_then(|with| unwrap(*wrapped, with, &other.0));
+                key.is_some_and(|key| self.get(*other) == Some(&key))
+            };
+            wraps.filter(is_right).map(|(other, _)| *other)
+        };
+        let mut reached = closure([id], opens);
+        let mut stranded = Vec::from_iter(
+            self.keys
+                .iter()
+                .filter(|(id, _)| !reached.contains(id) && graph.is_complete(**id)),
+        );
+        let inner = BTreeSet::from_iter(stranded.iter().flat_map(|(id, _)| opens(**id)));
+        stranded.sort_by_key(|(id, _)| inner.contains(id));
+        let mut wraps = Vec::new();
+        for (&other, key) in stranded {
+            if !reached.contains(&other) {
+                wraps.push((other, wrap(key, with, &other.0)?));
+                reached.extend(closure([other], opens));
+            }
+        }
+        let body = |some: &[_]| Body::Wraps {
+            key: id,
+            wraps: some.to_vec(),
+        };
+        Ok(wraps.chunks(MAX_WRAPS).map(body).collect())
+    }
 }

@@ -10,13 +10,18 @@ pub type KeyId = MessageId;
 /// The start of a slot, which names its recipient.
 pub type SlotTag = [u8; 8];
 
-/// A tag, HPKE's `enc`, and the encrypted key.
-pub(super) const SLOT_BYTES: usize = 8 + 32 + 48;
-/// The most slots in one entry, and the most keys that one entry names.
-pub(super) const MAX_SLOTS: usize = 300;
+/// The most bytes of slots in one entry, and the most wrapped keys.
+pub(super) const SLOTS_BYTES: usize = 26_400;
+pub(super) const MAX_WRAPS: usize = 300;
+/// The most keys that a ciphertext, a link or a key of version 0.5 names.
 pub(super) const MAX_NAMED: usize = 64;
 
-/// The X25519 key of a member or a link.
+/// The size of a slot: a tag, HPKE's `enc`, and the encrypted key.
+pub(super) fn slot_bytes(is_xwing: bool) -> usize {
+    8 + if is_xwing { 1_120 } else { 32 } + 48
+}
+
+/// The X25519 key of a device, a link or a community key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PublicKey(#[serde(with = "encoding::base64")] pub [u8; 32]);
 
@@ -26,11 +31,36 @@ impl PublicKey {
     }
 }
 
+/// An X-Wing public key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct XWingKey(#[serde(with = "encoding::base64")] pub Vec<u8>);
+
+impl XWingKey {
+    pub(super) fn is_valid(&self) -> bool {
+        self.0.len() == 1_216
+    }
+}
+
+/// The public keys of one secret. A slot has the tag of the first, whichever it is encrypted to.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Recipient {
+    pub key: PublicKey,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub xwing: Option<XWingKey>,
+}
+
+/// What makes a member key one of a device's prekeys, which it replaces and later erases.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Prekey {
+    pub serial: u64,
+    pub xwing: XWingKey,
+}
+
 /// A key that is encrypted with another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wrapped(#[serde(with = "encoding::base64")] pub [u8; 48]);
 
-/// The public part of a new key.
+/// The public part of a key as version 0.5 made it, in a `ban`, `dismiss` or `rotate`. It is only read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewKey {
     /// The key check value.
@@ -45,14 +75,14 @@ pub struct LinkAccess {
     pub key: PublicKey,
     /// The community's pre-shared key.
     pub psk: Wrapped,
-    /// The heads when the link was made.
+    /// The keys that its maker could write with, which say what bans they knew of.
     pub after: Vec<KeyId>,
 }
 
 /// The encrypted part of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
-    /// A reader needs all of them.
+    /// One key, or in version 0.5 several. A reader needs all of them.
     pub keys: Vec<KeyId>,
     pub salt: MessageId,
     #[serde(with = "encoding::base64")]

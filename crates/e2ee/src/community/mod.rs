@@ -8,6 +8,10 @@ mod keyring;
 mod keys;
 mod moderators;
 mod revocations;
+mod roster;
+mod sealing;
+mod slots;
+mod standing;
 mod state;
 
 pub use body::{
@@ -16,7 +20,12 @@ pub use body::{
 pub use entry::{Content, Entry, community_id, member_tag, private_community_id};
 pub use hints::{Hint, MAX_HINTS, hint_key};
 pub use key_graph::KeyGraph;
-pub use keyring::{Keyring, Opened, check_value, parse_plaintext, public_key};
-pub use keys::{KeyId, LinkAccess, NewKey, PublicKey, Sealed, SlotTag};
+pub use keyring::{Keyring, Plan, Secret};
+pub use keys::{
+    KeyId, LinkAccess, NewKey, Prekey, PublicKey, Recipient, Sealed, SlotTag, Wrapped, XWingKey,
+};
 pub use moderators::{Appointment, FOUNDER};
+pub use roster::Roster;
+pub use sealing::{Opened, parse_plaintext};
+pub use slots::{check_value, public_key, share};
 pub use state::{Community, Holder, Verdict};

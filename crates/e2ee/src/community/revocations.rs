@@ -52,6 +52,17 @@ impl Revocations {
         last.is_some_and(|(last, _)| *last > epoch)
     }
 
+    /// The greatest epoch in which an account has revoked a device.
+    pub(super) fn epoch_of(&self, account: Account) -> u64 {
+        let devices = self
+            .0
+            .range((account, Account([0; 20]))..=(account, Account([0xff; 20])));
+        devices
+            .flat_map(|(_, epochs)| epochs.keys().copied())
+            .max()
+            .unwrap_or(0)
+    }
+
     pub(super) fn voids(&self, entry: &Entry) -> bool {
         let mut epochs = self
             .0

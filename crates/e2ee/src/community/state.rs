@@ -5,15 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, Kind},
-    grant::Grant,
     time::Millis,
 };
 
 use super::{
     body::{Body, ChatLink, Posting, Presence},
-    entry::{Entry, member_tag},
-    key_graph::KeyGraph,
-    keys::PublicKey,
+    entry::Entry,
+    key_graph::{KeyGraph, Standing},
+    keys::KeyId,
     moderators::{Appointment, appointments},
     revocations::Revocations,
 };
@@ -23,14 +22,11 @@ use crate::{
     post::PostId,
 };
 
-/// The most keys of one member that get slots.
-const MEMBER_KEYS: usize = 16;
-
 /// What becomes of a member's entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     Shown,
-    /// Only moderators and its author see it, until the author is approved.
+    /// Only moderators and its author see it, until the author is approved. For a `member_key`, that is a request to join.
     Held,
     /// It is neither shown nor stored.
     Refused,
@@ -56,20 +52,24 @@ pub struct Community {
     pub holders: BTreeMap<(Account, String), Holder>,
     /// The banned accounts, each with its entries that still show.
     pub bans: BTreeMap<Account, BTreeSet<MessageId>>,
-    /// The moderators whose last round has a ban, which would count after their dismissal.
-    pub overruled: BTreeSet<Account>,
     /// `None` in a public community.
     pub keys: Option<KeyGraph>,
     /// The accounts that have ever had an appointment, and those that have an active one.
-    appointed: BTreeSet<Account>,
+    pub(super) appointed: BTreeSet<Account>,
     moderators: BTreeSet<Account>,
-    admitted: BTreeSet<MessageId>,
+    /// The tags of those whom a moderator has let in, or turned down.
+    pub(super) admitted: BTreeSet<MessageId>,
+    pub(super) declined: BTreeSet<MessageId>,
+    /// The keys of all links that were ever authorized.
+    pub(super) link_keys: BTreeSet<Account>,
+    /// The memberships that have ended, by their salts.
+    pub(super) left: BTreeSet<(Account, Option<MessageId>)>,
     approved: BTreeSet<Account>,
     /// The items that were removed or deleted.
     erased: BTreeSet<PostId>,
     /// Each mode with the date from which it applies, in ascending order of version.
     posting: Vec<(Millis, Posting)>,
-    revocations: Revocations,
+    pub(super) revocations: Revocations,
 }
 
 /// A mirror or a node that a member has announced.
@@ -111,8 +111,10 @@ impl Community {
         let mut entries = Vec::from_iter(entries.iter().filter(is_relevant));
         entries.sort_by_key(|one| one.version());
         entries.dedup_by_key(|one| one.id);
-        let (create, psk) = entries.iter().find_map(|one| match one.content.body {
-            Body::Create { psk, .. } => Some((*one, psk)),
+        let (create, psk, has_history) = entries.iter().find_map(|one| match one.content.body {
+            Body::Create {
+                psk, no_history, ..
+            } => Some((*one, psk, !no_history)),
             _ => None,
         })?;
         entries.retain(|one| one.content.fits(psk.is_some()));
@@ -134,7 +136,9 @@ impl Community {
             links: BTreeMap::new(),
             holders: BTreeMap::new(),
             bans: BTreeMap::new(),
-            overruled: BTreeSet::new(),
+            declined: BTreeSet::new(),
+            link_keys: BTreeSet::new(),
+            left: BTreeSet::new(),
             keys: None,
             admitted: BTreeSet::new(),
             approved: BTreeSet::new(),
@@ -145,14 +149,27 @@ impl Community {
         let mut decisions = entries.clone();
         decisions.retain(|one| community.authorizes(one));
         community.apply(&decisions);
-        if let Some(psk) = psk {
-            let keys = KeyGraph::of(psk, &entries, &decisions);
-            community.links.retain(|key, _| !keys.predates_a_ban(*key));
-            community.keys = Some(keys);
+        let Some(psk) = psk else {
+            community.apply_members(&entries);
+            return Some(community);
+        };
+        // Who is a member depends on the links, and those on the bans that the keys name.
+        let graph = |community: &Self| {
+            let judged = Vec::from_iter(entries.iter().map(|one| (*one, community.standing(one))));
+            KeyGraph::of(psk, has_history, &judged)
+        };
+        if !community.links.is_empty()
+            && decisions
+                .iter()
+                .any(|one| matches!(one.content.body, Body::Ban { .. }))
+        {
+            let keys = graph(&community);
+            for (key, terms) in &mut community.links {
+                terms.approve |= keys.predates_a_ban(*key);
+            }
         }
-        // Holders do not keep the others. Every appointed account is a member, so the decisions stay as they are.
-        entries.retain(|one| community.proves_membership(one));
         community.apply_members(&entries);
+        community.keys = Some(graph(&community));
         Some(community)
     }
 
@@ -166,6 +183,7 @@ impl Community {
                 Body::Link(terms) => self.links.extend([(terms.key, terms.clone())]),
                 Body::Revoke { link } => revoked.extend([*link]),
                 Body::Admit { members } => self.admitted.extend(members),
+                Body::Decline { members } => self.declined.extend(members),
                 Body::Approve { accounts } => self.approved.extend(accounts),
                 Body::Ban { account, keep } => {
                     bans.entry(*account).or_default().note(round, Some(keep))
@@ -182,25 +200,33 @@ impl Community {
                 _ => {}
             }
         }
+        self.link_keys.extend(self.links.keys());
         self.links.retain(|key, _| !revoked.contains(key));
         // A moderator has to be dismissed first, which takes a senior one.
         let banned = |(account, last): (Account, BanRound)| Some((account, last.keep?));
         self.bans = bans.into_iter().filter_map(banned).collect();
-        let overruled = self
-            .bans
-            .extract_if(.., |account, _| self.moderators.contains(account));
-        self.overruled = overruled.map(|(account, _)| account).collect();
+        self.bans
+            .retain(|account, _| !self.moderators.contains(account));
     }
 
-    /// Applies the entries that prove membership, in ascending order of version.
-    fn apply_members(&mut self, entries: &[&Entry]) {
-        self.revocations = Revocations::of(entries);
+    /// Applies the members' entries, in ascending order of version.
+    fn apply_members(&mut self, all: &[&Entry]) {
+        // Holders do not keep the others. Every appointed account is a member, so the decisions stay as they are.
+        let entries = Vec::from_iter(
+            all.iter()
+                .copied()
+                .filter(|one| self.proves_membership(one)),
+        );
+        self.revocations = Revocations::of(&entries);
+        self.apply_departures(all);
         for one in entries {
             match &one.content.body {
                 Body::Delete { item } if !self.revocations.voids(one) => {
                     self.erased.insert((one.author, *item));
                 }
-                Body::Holder { peer, addresses } if self.is_in_good_standing(one) => {
+                Body::Holder { peer, addresses }
+                    if self.is_in_good_standing(one) && !self.has_left(one) =>
+                {
                     let holder = Holder {
                         entry: one.id,
                         addresses: addresses.clone(),
@@ -220,13 +246,7 @@ impl Community {
         self.keys.is_some()
     }
 
-    /// Whether the account has revoked the device of a grant.
-    pub fn is_revoked(&self, grant: &Grant) -> bool {
-        self.revocations
-            .has(grant.account, grant.device, grant.epoch)
-    }
-
-    fn is_meant(&self, entry: &Entry) -> bool {
+    pub(super) fn is_meant(&self, entry: &Entry) -> bool {
         entry.content.community == self.id && entry.content.fits(self.is_private())
     }
 
@@ -243,30 +263,6 @@ impl Community {
     pub fn posting(&self, date: Millis) -> Posting {
         let last = self.posting.iter().rfind(|(from, _)| *from <= date);
         last.map(|(_, mode)| *mode).unwrap_or_default()
-    }
-
-    /// Whether a moderator has made an entry's author a member, so that they need no link.
-    pub fn is_admitted(&self, entry: &Entry) -> bool {
-        let has_tag = |salt| {
-            self.admitted
-                .contains(&member_tag(self.id, entry.author, salt))
-        };
-        self.appointed.contains(&entry.author) || has_tag(entry.content.salt) || has_tag(None)
-    }
-
-    /// Whether an entry proves that its author is a member.
-    pub fn proves_membership(&self, entry: &Entry) -> bool {
-        let link = entry
-            .content
-            .pass
-            .and_then(|pass| self.links.get(&pass.link));
-        link.is_some_and(|link| !link.approve) || self.is_admitted(entry)
-    }
-
-    fn is_in_good_standing(&self, entry: &Entry) -> bool {
-        self.proves_membership(entry)
-            && !self.revocations.voids(entry)
-            && !self.bans.contains_key(&entry.author)
     }
 
     /// An account's most senior active appointment.
@@ -286,29 +282,17 @@ impl Community {
             | Body::Member { .. }
             | Body::MemberKey { .. } => return self.judge(entry),
             Body::Create { .. } => true,
-            // Later keys need it, even if it no longer counts as a decision.
-            _ if self
-                .keys
-                .as_ref()
-                .is_some_and(|keys| keys.contains(entry.id)) =>
+            // A later key needs it, even if it no longer counts by itself.
+            body if (body.is_removal() || matches!(body, Body::Key { .. } | Body::Rotate {}))
+                && self.keys.as_ref().is_some_and(|keys| keys.names(entry.id)) =>
             {
                 true
             }
-            Body::Slots { key, .. }
-                if self
-                    .keys
-                    .as_ref()
-                    .is_some_and(|keys| keys.is_replaced(*key)) =>
-            {
-                false
+            Body::Slots { key, slots, .. } if self.are_superfluous(*key, slots) => false,
+            body if body.is_removal() || body.is_key_material() => {
+                self.standing(entry) >= Standing::Past
             }
-            Body::Dismiss { appointment, .. } if entry.content.under == Some(*appointment) => {
-                let own = self.appointments.get(appointment);
-                is_intact && own.is_some_and(|one| one.account == entry.author)
-            }
-            Body::Delete { .. } | Body::RevokeDevices { .. } => {
-                is_intact && self.proves_membership(entry)
-            }
+            Body::Delete { .. } => is_intact && self.proves_membership(entry),
             Body::Holder { peer, .. } => {
                 let newest = self.holders.get(&(entry.author, peer.clone()));
                 newest.is_some_and(|one| one.entry == entry.id)
@@ -324,6 +308,17 @@ impl Community {
             true => Verdict::Shown,
             false => Verdict::Refused,
         }
+    }
+
+    /// Whether a current key leads to the key of some slots, and the first is not an open link's.
+    fn are_superfluous(&self, key: KeyId, slots: &[u8]) -> bool {
+        self.keys.as_ref().is_some_and(|keys| {
+            let mut open = keys
+                .links
+                .iter()
+                .filter(|(link, _)| self.links.contains_key(link));
+            keys.is_replaced(key) && !open.any(|(_, link)| slots.starts_with(&link.key.tag()))
+        })
     }
 
     /// The authors of the entries that an older state shows and this one may not. `None` stands for everyone.
@@ -351,7 +346,12 @@ impl Community {
     pub fn judge(&self, entry: &Entry) -> Verdict {
         let is_moderators = self.authorizes(entry);
         let ban = self.bans.get(&entry.author);
-        if !self.is_meant(entry)
+        if self.is_meant(entry)
+            && matches!(entry.content.body, Body::MemberKey { .. })
+            && self.awaits_approval(entry)
+        {
+            return Verdict::Held;
+        } else if !self.is_meant(entry)
             || !is_moderators && self.revocations.voids(entry)
             || !self.proves_membership(entry)
             || ban.is_some_and(|keep| !keep.contains(&entry.id))
@@ -392,45 +392,14 @@ impl Community {
         all
     }
 
-    /// The keys of the members of a private community who may read it: those of each account's greatest epoch.
-    pub fn member_keys(&self, entries: &[Entry]) -> BTreeMap<Account, BTreeSet<PublicKey>> {
-        let mut published: BTreeMap<Account, Vec<_>> = BTreeMap::new();
-        let mut withdrawals = BTreeSet::new();
-        for entry in entries {
-            if let Body::MemberKey { key, withdrawn } = entry.content.body
-                && self.is_meant(entry)
-                && self.is_in_good_standing(entry)
-            {
-                published
-                    .entry(entry.author)
-                    .or_default()
-                    .push((entry.epoch, entry.date, key));
-                withdrawals.extend(withdrawn.then_some((entry.author, key)));
-            }
-        }
-        let mut all = BTreeMap::new();
-        for (account, mut keys) in published {
-            keys.sort_unstable();
-            keys.dedup();
-            let newest = keys.last().map(|(epoch, ..)| *epoch);
-            keys.retain(|(epoch, _, key)| {
-                Some(*epoch) == newest && !withdrawals.contains(&(account, *key))
-            });
-            if !keys.is_empty() {
-                let keys = keys.iter().rev().take(MEMBER_KEYS);
-                all.insert(account, keys.map(|(.., key)| *key).collect());
-            }
-        }
-        all
-    }
-
     /// The listed members and their names: the moderators, and those who have posted or chosen to show. A private
     /// community lists all who get its keys.
     pub fn members(&self, entries: &[Entry]) -> BTreeMap<Account, String> {
-        if self.is_private() {
+        if let Some(keys) = &self.keys {
             let all = self
                 .member_keys(entries)
                 .into_keys()
+                .chain(keys.makers())
                 .chain(self.moderators.iter().copied());
             return all.map(|account| (account, String::new())).collect();
         }

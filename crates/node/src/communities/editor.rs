@@ -116,10 +116,14 @@ impl<'t, 'w> Editor<'t, 'w> {
         Ok(&reader.ok_or(CommunityError::NotFound)?.membership)
     }
 
-    /// Signs an entry with the user's name, and in a private community encrypts it. `files` are the keys of an item's.
-    pub(super) fn signed(&self, mut content: Content, files: &FileKeys) -> Result<Signed> {
+    pub(super) fn own_name(&self) -> Result<Option<String>> {
         let profile = self.ledger.writer.feed(self.own)?.profile()?;
-        content.name = clean::line(&profile.display_name.value, MAX_NAME);
+        Ok(clean::line(&profile.display_name.value, MAX_NAME))
+    }
+
+    /// Signs an entry with the user's name, and in a private community encrypts it. `files` are the keys of an item's.
+    pub(super) fn signed(&mut self, mut content: Content, files: &FileKeys) -> Result<Signed> {
+        content.name = self.own_name()?;
         content.avatar = self.avatar_for(&content.body)?;
         let content = self.seal(content, files)?;
         let grant = self.identity.grant.get();
@@ -153,7 +157,12 @@ impl<'t, 'w> Editor<'t, 'w> {
         let batch = all
             .into_iter()
             .map(|one| self.signed(one, &FileKeys::new()));
-        self.store(batch.collect::<Result<_>>()?)
+        let batch: Vec<_> = batch.collect::<Result<_>>()?;
+        if batch.is_empty() {
+            Ok(())
+        } else {
+            self.store(batch)
+        }
     }
 
     /// Stores signed entries, or fails with the reason why one would not count.
@@ -267,8 +276,7 @@ impl<'t, 'w> Editor<'t, 'w> {
         if current == presence || self.state()?.is_private() {
             return Ok(());
         }
-        let profile = self.ledger.writer.feed(self.own)?.profile()?;
-        let name = clean::line(&profile.display_name.value, MAX_NAME).unwrap_or_default();
+        let name = self.own_name()?.unwrap_or_default();
         self.write(Body::Member { name, presence }, round)
     }
 
@@ -277,7 +285,7 @@ impl<'t, 'w> Editor<'t, 'w> {
         Ok(self.is_member()? && self.membership()?.backfill.is_none() && self.is_named()?)
     }
 
-    pub(super) fn is_member(&self) -> Result<bool> {
+    pub(crate) fn is_member(&self) -> Result<bool> {
         let standing = standing(self.ledger.state.as_deref(), self.membership()?, self.own);
         Ok(matches!(
             standing,

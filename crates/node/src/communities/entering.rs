@@ -21,7 +21,6 @@ use ourspace_wallet::SecretKey;
 use super::{
     CommunityError,
     editor::{Editor, name_of},
-    keys::Rotation,
     membership::Membership,
 };
 use crate::{identity::Identity, publishing::attach};
@@ -66,6 +65,7 @@ pub(crate) fn use_link(
     membership.shared.link_secret = Some(ticket.community_secret());
     membership.keys.owes_key = true;
     membership.denial = None;
+    membership.awaits_approval = false;
     Ok(())
 }
 
@@ -92,12 +92,15 @@ impl<'t, 'w> Editor<'t, 'w> {
         membership.shared.psk = secret;
         membership.begin(writer.private())?;
         let mut editor = Self::open(writer, identity, id, now)?;
-        editor.sign(vec![Content::new(id, Body::Create { salt, psk })])?;
-        if is_private {
-            editor.rotate()?;
-            editor.publish_key()?;
-            editor.share_keys(Rotation::Never)?;
-        }
+        editor.sign(vec![Content::new(
+            id,
+            Body::Create {
+                salt,
+                psk,
+                no_history: false,
+            },
+        )])?;
+        editor.publish_key()?;
         editor.decide(Body::Name { name })?;
         Ok(editor)
     }

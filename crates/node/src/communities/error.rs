@@ -28,7 +28,7 @@ pub enum CommunityError {
     )]
     NoHistory,
     #[error(
-        "this device is waiting for the community's newest key; it comes when a moderator is online"
+        "this device is waiting for the community's key; it comes when another device of yours is online"
     )]
     NoKey,
     #[error("a community cannot change between public and private; found a new one")]

@@ -1,13 +1,14 @@
 //! Signs the entries that publish, share and replace the keys of a private community (spec 19.10).
 
-use std::collections::BTreeSet;
-
 use ourspace_e2ee::{
     Key,
-    community::{Body, Content, Entry, KeyGraph, KeyId, PublicKey, public_key},
+    community::{
+        Body, Content, Entry, KeyGraph, KeyId, Plan, PublicKey, Recipient, Roster, public_key,
+        share,
+    },
     post::FileKeys,
 };
-use ourspace_protocol::{host::community::STATE_BUCKET, time::Millis};
+use ourspace_protocol::time::Millis;
 use ourspace_store::{EntryKind, Selection};
 
 use super::{CommunityError, editor::Editor};
@@ -15,29 +16,12 @@ use crate::publishing::{attach, clearance::Heard};
 
 type Result<T> = std::result::Result<T, CommunityError>;
 
-/// The most heads that moderators leave as they are.
-const MAX_HEADS: usize = 4;
-/// Minimum time between automatic rotations, per recipient. That bounds the traffic of rotations.
-const AGE_PER_RECIPIENT: Millis = 1_000;
-/// How long a moderator waits for a key before replacing it.
-const KEY_TIMEOUT: Millis = 3_600_000;
-
-/// When to replace a key that someone has who is no longer a recipient.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Rotation {
-    /// This device may not know all members.
-    Never,
-    WhenDue,
-    Now,
-}
-
-/// The public keys that may have slots.
-struct Recipients {
-    /// Those of the open links, and of the members who did not join by one of those.
-    needed: BTreeSet<PublicKey>,
-    /// Those of the other members, who open their link's slot.
-    optional: BTreeSet<PublicKey>,
-}
+/// The random wait before a device does what any other could: at least this, and per device at most that, up to a limit.
+const MIN_WAIT: Millis = 1_000;
+const WAIT_PER_DEVICE: Millis = 300;
+const MAX_WAIT: Millis = 20_000;
+/// The most plans that one write carries out. A key names at most 800 removals, so it can take several.
+const MAX_PLANS: usize = 8;
 
 impl Editor<'_, '_> {
     /// `None` in a public community.
@@ -45,7 +29,11 @@ impl Editor<'_, '_> {
         self.ledger.state.as_ref()?.keys.as_ref()
     }
 
-    fn psk(&self) -> Result<&Key> {
+    fn private_graph(&self) -> Result<&KeyGraph> {
+        self.graph().ok_or(CommunityError::NoKey)
+    }
+
+    pub(super) fn psk(&self) -> Result<&Key> {
         self.membership()?
             .shared
             .psk
@@ -53,73 +41,51 @@ impl Editor<'_, '_> {
             .ok_or(CommunityError::NoKey)
     }
 
-    /// In a private community, encrypts an item or a setting. Other entries lose the user's name.
-    pub(super) fn seal(&self, mut content: Content, files: &FileKeys) -> Result<Content> {
-        let Some(graph) = self.graph() else {
+    /// In a private community, encrypts an item, a setting or the user's name. Other entries lose that name.
+    pub(super) fn seal(&mut self, mut content: Content, files: &FileKeys) -> Result<Content> {
+        if self.graph().is_none() {
             return Ok(content);
-        };
-        let keyring = &self.membership()?.keys.keyring;
-        let is_sealed = match &content.body {
-            Body::MemberKey { .. } => keyring.has_heads(graph),
-            body => body.is_item() || body.is_setting(),
-        };
-        if !is_sealed {
+        } else if content.body.is_item() || content.body.is_setting() {
+            self.need(Heard::Removals);
+        } else if !matches!(content.body, Body::MemberKey { .. }) {
             (content.name, content.avatar) = (None, None);
             return Ok(content);
-        } else if !matches!(content.body, Body::MemberKey { .. }) {
-            self.need(Heard::Removals);
         }
-        let sealed = keyring.seal(graph, self.own, content, files, &mut attach::rng()?);
+        let key = self.current_key()?;
+        let keyring = &self.membership()?.keys.keyring;
+        let sealed = keyring.seal(key, self.own, content, files, &mut attach::rng()?);
         sealed.ok_or(CommunityError::NoKey)
-    }
-
-    /// The user's `member_key` entries.
-    fn own_keys(&self) -> Result<Vec<(u64, PublicKey)>> {
-        let all = self
-            .ledger
-            .select(&Selection::AuthorKind(self.own, EntryKind::MemberKey))?;
-        let key = |entry: &Entry| match entry.content.body {
-            Body::MemberKey { key, .. } => Some((entry.epoch, key)),
-            _ => None,
-        };
-        Ok(all.iter().filter_map(|one| key(&one.entry)).collect())
     }
 
     /// The public key of this device's slots, which is new after a restore or a revocation.
     fn device_key(&mut self) -> Result<PublicKey> {
         let grant = &self.identity.grant.get().grant;
         let owner = (grant.device, grant.epoch);
-        let stored = self
-            .membership()?
-            .keys
-            .own
-            .as_ref()
-            .filter(|(old, _)| *old == owner);
-        if let Some((_, secret)) = stored {
+        let stored = self.membership()?.keys.own.as_ref();
+        if let Some((_, secret)) = stored.filter(|(old, _)| *old == owner) {
             return Ok(public_key(secret));
         }
         let secret = attach::rng()?.key();
         self.ledger.change_membership(|one| {
-            one.shared.add_secrets(vec![secret.clone()]);
+            one.shared.offer_secret(grant.epoch, &secret);
             one.keys.own = Some((owner, secret.clone()));
+            one.keys.ready = None;
         })?;
         Ok(public_key(&secret))
     }
 
-    /// Publishes this device's key, and again with the user's name once it can encrypt that.
+    /// Publishes this device's key with the user's name, unless it has.
     pub(crate) fn publish_key(&mut self) -> Result<()> {
-        let Some(graph) = self.graph() else {
+        if self.graph().is_none() {
             return Ok(());
-        };
-        let can_seal = self.membership()?.keys.keyring.has_heads(graph);
-        let body = Body::MemberKey {
-            key: self.device_key()?,
-            withdrawn: false,
-        };
+        }
+        let body = Body::member_key(self.device_key()?);
         let own = self
             .ledger
             .select(&Selection::AuthorKind(self.own, EntryKind::MemberKey))?;
-        let is_published = |one: &Content| one.body == body && (one.sealed.is_some() || !can_seal);
+        let salt = self.membership()?.shared.salt;
+        let is_published =
+            |one: &Content| one.body == body && one.salt == salt && one.sealed.is_some();
         match own.iter().any(|one| is_published(&one.entry.content)) {
             true => Ok(()),
             false => self.write(body, None),
@@ -128,13 +94,16 @@ impl Editor<'_, '_> {
 
     /// The entry that publishes this device's key. A newcomer signs one before it may read the state, and gets it back with the log.
     pub(crate) fn introduction(&mut self) -> Result<Vec<u8>> {
-        let body = Body::MemberKey {
-            key: self.device_key()?,
-            withdrawn: false,
+        let body = Body::member_key(self.device_key()?);
+        let mut content = self.membership()?.content(body);
+        // Moderators have to know who asks, and an applicant has no key. The name is that of their public profile.
+        if self.membership()?.awaits_approval {
+            content.name = self.own_name()?;
+        }
+        let is_same = |one: &Content| {
+            (&one.body, one.pass, &one.name) == (&content.body, content.pass, &content.name)
         };
         let own = self.ledger.select(&Selection::KeysOf(self.own))?;
-        let content = self.membership()?.content(body);
-        let is_same = |one: &Content| one.body == content.body && one.pass == content.pass;
         if let Some(stored) = own.into_iter().find(|one| is_same(&one.entry.content)) {
             return Ok(stored.payload);
         }
@@ -143,18 +112,32 @@ impl Editor<'_, '_> {
         Ok(content.sign(date, self.identity.grant.get(), &self.identity.device)?)
     }
 
-    /// Ends the user's part in the next keys.
-    pub(crate) fn withdraw_keys(&mut self) -> Result<()> {
-        let keys = BTreeSet::from_iter(self.own_keys()?.into_iter().map(|(_, key)| key));
-        keys.into_iter().try_for_each(|key| {
-            self.write(
-                Body::MemberKey {
-                    key,
-                    withdrawn: true,
-                },
-                None,
-            )
-        })
+    /// Ends the user's part in the next keys. Two devices may have joined with a salt each.
+    pub(crate) fn leave_keys(&mut self) -> Result<()> {
+        if self.graph().is_none() {
+            return Ok(());
+        }
+        let own = self
+            .ledger
+            .select(&Selection::AuthorKind(self.own, EntryKind::MemberKey))?;
+        let mut others = Vec::from_iter(own.into_iter().map(|one| one.entry));
+        let state = self.state()?;
+        others.retain(|one| !state.has_left(one));
+        let mut all = vec![self.membership()?.content(Body::Leave {})];
+        for Entry {
+            content: Content { pass, salt, .. },
+            ..
+        } in others
+        {
+            if all.iter().all(|one| one.salt != salt) {
+                all.push(Content {
+                    pass,
+                    salt,
+                    ..Content::new(self.id, Body::Leave {})
+                });
+            }
+        }
+        self.sign(all)
     }
 
     pub(super) fn member_key_entries(&self) -> Result<Vec<Entry>> {
@@ -162,177 +145,146 @@ impl Editor<'_, '_> {
         Ok(all.into_iter().map(|one| one.entry).collect())
     }
 
-    fn recipients(&self) -> Result<Recipients> {
-        let state = self.state()?;
-        let entries = self.member_key_entries()?;
-        let mut optional = BTreeSet::new();
-        for entry in &entries {
-            let link = entry
-                .content
-                .pass
-                .filter(|pass| state.links.contains_key(&pass.link));
-            if let (Body::MemberKey { key, .. }, Some(_)) = (&entry.content.body, link) {
-                optional.insert((entry.author, *key));
+    fn roster(&mut self) -> Result<Roster> {
+        let own = Recipient {
+            key: self.device_key()?,
+            xwing: None,
+        };
+        Ok(self.state()?.roster(&self.member_key_entries()?, &own))
+    }
+
+    /// Changes whenever the keys or their recipients may have.
+    fn fingerprint(&self) -> Result<([u8; 32], usize)> {
+        let state = self
+            .ledger
+            .writer
+            .private()
+            .community_state_hash(&self.ledger.row)?;
+        Ok((state, self.ledger.count(&Selection::MemberKeys)?))
+    }
+
+    fn ready_key(&self) -> Result<Option<KeyId>> {
+        let fingerprint = self.fingerprint()?;
+        Ok(self
+            .membership()?
+            .keys
+            .ready
+            .filter(|(old, _)| *old == fingerprint)
+            .map(|(_, key)| key))
+    }
+
+    fn sign_as_member(&mut self, all: Vec<Body>) -> Result<()> {
+        let membership = self.membership()?;
+        self.sign(
+            all.into_iter()
+                .map(|body| membership.content(body))
+                .collect(),
+        )
+    }
+
+    /// Gives one of this device's keys to some recipients.
+    pub(super) fn grant(&mut self, id: KeyId, recipients: &[Recipient]) -> Result<()> {
+        let key = self
+            .membership()?
+            .keys
+            .keyring
+            .get(id)
+            .ok_or(CommunityError::NoKey)?;
+        self.sign_as_member(share(id, key, self.psk()?, recipients, &mut attach::rng()?))
+    }
+
+    fn replace_key(&mut self, roster: &Roster, recipients: &[Recipient]) -> Result<()> {
+        // The earlier keys reach the members whom this device has yet to fetch. Without one, it has to know them all.
+        if self.private_graph()?.heads.is_empty() && self.membership()?.backfill.is_some() {
+            return Err(CommunityError::NoHistory);
+        }
+        let mut rng = attach::rng()?;
+        let key = rng.key();
+        let content = self
+            .membership()?
+            .content(self.private_graph()?.new_key(&key, roster)?);
+        let new = self.signed(content, &FileKeys::new())?;
+        self.sign_as_member(share(new.entry.id, &key, self.psk()?, recipients, &mut rng))?;
+        // This device opens its own slot.
+        self.store(vec![new])
+    }
+
+    /// A key that all members can open and nobody else, and that leads to the history. It is made or shared first if necessary.
+    pub(super) fn current_key(&mut self) -> Result<KeyId> {
+        if let Some(key) = self.ready_key()? {
+            return Ok(key);
+        }
+        let roster = self.roster()?;
+        for _ in 0..MAX_PLANS {
+            match self
+                .membership()?
+                .keys
+                .keyring
+                .plan(self.private_graph()?, &roster)
+            {
+                Plan::Use(key) => return self.settle_on(key).map(|()| key),
+                Plan::Share(key, recipients) => self.grant(key, &recipients)?,
+                Plan::Replace(recipients) => self.replace_key(&roster, &recipients)?,
             }
         }
-        let members = state.member_keys(&entries).into_iter();
-        let members =
-            members.flat_map(|(account, keys)| keys.into_iter().map(move |key| (account, key)));
-        let (optional, needed): (Vec<_>, Vec<_>) = members.partition(|one| optional.contains(one));
-        let links = self.graph().into_iter().flat_map(|graph| &graph.links);
-        let links = links.filter(|(key, _)| state.links.contains_key(key));
-        Ok(Recipients {
-            needed: needed
-                .iter()
-                .map(|(_, key)| *key)
-                .chain(links.map(|(_, link)| link.key))
-                .collect(),
-            optional: optional.iter().map(|(_, key)| *key).collect(),
-        })
+        Err(CommunityError::NoKey)
     }
 
-    /// Encrypts each current key to the recipients that lack it.
-    pub(super) fn grant(&mut self, recipients: &BTreeSet<PublicKey>) -> Result<()> {
-        let keyring = &self.membership()?.keys.keyring;
-        let graph = self.graph().ok_or(CommunityError::NoKey)?;
-        let mut rng = attach::rng()?;
-        let mut all = Vec::new();
-        for &head in graph.heads.keys().filter(|id| keyring.contains(**id)) {
-            let given = graph.recipients(head);
-            let lacking = Vec::from_iter(
-                recipients
-                    .iter()
-                    .filter(|key| !given.contains(&key.tag()))
-                    .copied(),
-            );
-            all.extend(keyring.share(head, self.psk()?, &lacking, &mut rng));
-        }
-        match all.is_empty() {
-            true => Ok(()),
-            false => self.decide_all(all),
-        }
+    fn settle_on(&mut self, key: KeyId) -> Result<()> {
+        let history = self
+            .membership()?
+            .keys
+            .keyring
+            .history(self.private_graph()?, key)?;
+        self.sign_as_member(history)?;
+        let ready = Some((self.fingerprint()?, key));
+        self.ledger.change_membership(|one| {
+            one.keys.ready = ready;
+            one.keys.due = None;
+            // The device has a slot of its own now.
+            one.shared.link_secret = None;
+        })?;
+        Ok(())
     }
 
-    /// A moderator who lacks an entry may take a banned member for a recipient.
-    pub(super) fn require_keys(&self) -> Result<()> {
+    /// After a decision, brings a key for those who are members now.
+    pub(super) fn renew_key(&mut self) -> Result<()> {
         match self.graph() {
-            Some(graph) if !graph.is_complete => Err(CommunityError::NoHistory),
-            Some(_) => self.psk().map(drop),
+            Some(_) => self.current_key().map(drop),
             None => Ok(()),
         }
     }
 
-    /// The keys of this device that a newcomer would not get, and that an entry can still name.
-    fn stranded(&self, graph: &KeyGraph) -> Result<Vec<KeyId>> {
-        let mut all = Vec::new();
-        for id in self.membership()?.keys.keyring.unreachable(graph) {
-            let stored = self.ledger.select(&Selection::Id(id.0))?.pop();
-            let parents = stored
-                .and_then(|one| one.entry.content.new_key)
-                .map(|key| key.parents);
-            // Naming a key brings back its entry, which must not leave a gap in the graph.
-            let is_whole =
-                parents.is_some_and(|all| all.iter().all(|(parent, _)| graph.contains(*parent)));
-            all.extend(is_whole.then_some(id));
+    /// Gives newcomers the key and the history although the user writes nothing. Returns whether it still waits for its turn.
+    pub(crate) fn tend_keys(&mut self) -> Result<bool> {
+        let now = self.ledger.now;
+        let due = self
+            .membership()?
+            .keys
+            .due
+            .filter(|due| *due <= now + MIN_WAIT + MAX_WAIT);
+        if self.graph().is_none() || self.ready_key()?.is_some() {
+            return Ok(false);
+        } else if let Some(due) = due {
+            return if due > now {
+                Ok(true)
+            } else {
+                self.current_key().map(|_| false)
+            };
         }
-        Ok(all)
-    }
-
-    /// Signs decisions. In a private community each brings a new key, and the last is shared with those who are
-    /// recipients afterwards.
-    pub(super) fn sign_with_new_keys(&mut self, all: Vec<Content>) -> Result<()> {
-        let Some(graph) = self.graph() else {
-            return self.sign(all);
-        };
-        self.require_keys()?;
-        let mut rng = attach::rng()?;
-        let mut keyring = self.membership()?.keys.keyring.clone();
-        let mut parents = Vec::from_iter(graph.heads.keys().copied().chain(self.stranded(graph)?));
-        let mut batch = Vec::new();
-        for mut content in all {
-            let key = rng.key();
-            content.new_key = Some(keyring.successor(&key, &parents)?);
-            let signed = self.signed(content, &FileKeys::new())?;
-            keyring.insert(signed.entry.id, key);
-            parents = vec![signed.entry.id];
-            batch.push(signed);
-        }
-        self.ledger
-            .change_membership(|one| one.keys.keyring = keyring)?;
-        self.store(batch)?;
-        self.grant(&self.recipients()?.needed)
-    }
-
-    pub(super) fn rotate(&mut self) -> Result<()> {
-        self.sign_with_new_keys(self.decisions(vec![Body::Rotate {}])?)
-    }
-
-    /// Changes whenever the keys or their recipients may have.
-    fn fingerprint(&self) -> Result<(u64, usize)> {
-        let sums = self
-            .ledger
-            .writer
-            .private()
-            .community_sums(&self.ledger.row)?;
-        let state = sums.get(usize::from(STATE_BUCKET)).copied().unwrap_or(0);
-        Ok((state, self.ledger.count(&Selection::MemberKeys)?))
-    }
-
-    /// As a moderator, gives the heads to the recipients who lack them, or replaces them.
-    pub(crate) fn share_keys(&mut self, rotation: Rotation) -> Result<()> {
-        let membership = self.membership()?;
-        if self.graph().is_none()
-            || !self.state()?.is_moderator(self.own)
-            || membership.backfill.is_some()
-            || self.require_keys().is_err()
-            || membership.keys.checked == Some(self.fingerprint()?)
+        let roster = self.roster()?;
+        let graph = self.private_graph()?;
+        let keyring = &self.membership()?.keys.keyring;
+        if let Plan::Use(key) = keyring.plan(graph, &roster)
+            && keyring.history(graph, key)?.is_empty()
         {
-            return Ok(());
+            return self.settle_on(key).map(|()| false);
         }
-        // Such a ban would take effect without a new key when the moderator resigns.
-        for account in self.state()?.overruled.clone() {
-            self.decide(Body::Unban { account })?;
-        }
-        let recipients = self.recipients()?;
-        let wait = self.wait_for_rotation(&recipients)?;
-        match (rotation, wait) {
-            (Rotation::Now, Some(_)) | (Rotation::WhenDue, Some(0)) => return self.rotate(),
-            _ => self.grant(&recipients.needed)?,
-        }
-        if wait.is_none() {
-            let checked = Some(self.fingerprint()?);
-            self.ledger
-                .change_membership(|one| one.keys.checked = checked)?;
-        }
-        Ok(())
-    }
-
-    /// How long until the heads are to be replaced; `None` if there is no reason.
-    fn wait_for_rotation(&self, recipients: &Recipients) -> Result<Option<Millis>> {
-        let graph = self.graph().ok_or(CommunityError::NoKey)?;
-        let allowed = BTreeSet::from_iter(
-            recipients
-                .needed
-                .union(&recipients.optional)
-                .map(|key| key.tag()),
-        );
-        let ages = graph
-            .heads
-            .values()
-            .map(|date| date.abs_diff(self.ledger.now));
-        let age = ages.min().unwrap_or(Millis::MAX);
-        if !self.membership()?.keys.keyring.has_heads(graph) {
-            return Ok(Some(KEY_TIMEOUT.saturating_sub(age)));
-        }
-        let is_due = graph.heads.len() > MAX_HEADS
-            || graph
-                .heads
-                .keys()
-                .any(|head| !graph.recipients(*head).is_subset(&allowed))
-            || !self.stranded(graph)?.is_empty();
-        Ok(
-            is_due
-                .then(|| (AGE_PER_RECIPIENT * recipients.needed.len() as u64).saturating_sub(age)),
-        )
+        // Every device that is online sees the same need, and one is enough.
+        let longest = MAX_WAIT.min(WAIT_PER_DEVICE * roster.device_count() as u64);
+        let due = now + MIN_WAIT + u64::from_be_bytes(attach::rng()?.bytes()) % longest;
+        self.ledger
+            .change_membership(|one| one.keys.due = Some(due))?;
+        Ok(true)
     }
 }

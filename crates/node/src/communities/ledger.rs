@@ -40,8 +40,10 @@ pub(crate) const MAX_BYTES: u64 = if IN_BROWSER {
 /// The most entries of one author that are dated in one hour, and the most bytes of all.
 const HOURLY_ENTRIES: usize = 300;
 const AUTHOR_BYTES: u64 = 32_000_000;
-/// The most entries that a member who is no moderator has in the state.
-const MEMBER_STATE_ENTRIES: usize = 50;
+/// The most entries that a member who is no moderator has in the state, in a public community and in a private one.
+const MEMBER_STATE_ENTRIES: [usize; 2] = [50, 2_000];
+/// The most requests to join that wait for approval.
+const MAX_REQUESTS: usize = 200;
 const HOUR: Millis = 3_600_000;
 /// How long a refused entry is kept, in case a decision that arrives later lets it count again.
 const REFUSED_LIFETIME: Millis = 30 * 24 * HOUR;
@@ -214,7 +216,8 @@ impl<'t, 'w> Ledger<'t, 'w> {
                 .appointments
                 .values()
                 .any(|one| one.account == entry.author)
-                && (!self.has_space || self.count(&own)? >= MEMBER_STATE_ENTRIES)
+                && (!self.has_space
+                    || self.count(&own)? >= MEMBER_STATE_ENTRIES[usize::from(trial.is_private())])
             {
                 rejection = Some(Rejection::Full);
             } else {
@@ -251,6 +254,12 @@ impl<'t, 'w> Ledger<'t, 'w> {
             EntryKind::Erasure if !related.is_empty() && !is_erased => None,
             // The erasure is on its way to the sender.
             EntryKind::Post | EntryKind::Reaction if is_erased => return Ok(None),
+            EntryKind::MemberKey
+                if verdict == Verdict::Held
+                    && self.count(&Selection::Requests)? >= MAX_REQUESTS =>
+            {
+                Some(Rejection::Full)
+            }
             _ => self.check_limits(one)?,
         };
         if rejection.is_none() {
@@ -338,6 +347,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
     /// Carries out what follows from an entry that is new, or has a new verdict.
     fn apply(&self, entry: &Entry, verdict: Verdict) -> Result<()> {
         let Some(post) = entry.post() else {
+            self.note_if_locked(entry)?;
             return self.note_author(entry);
         };
         if EntryKind::of(entry) == EntryKind::Erasure && verdict == Verdict::Shown {
@@ -386,7 +396,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
                 .bans
                 .get(&entry.author)
                 .is_some_and(BTreeSet::is_empty);
-        // Slots are large, and a moderator signs them again if they are needed.
+        // Slots are large, and a member signs them again if they are needed.
         let is_slots = matches!(entry.content.body, Body::Slots { .. });
         if verdict == Verdict::Refused && (is_erased || is_slots) {
             self.remove(entry)
@@ -415,7 +425,10 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let mut open = Vec::new();
         for entry in state_entries(private, &self.row)? {
             if let Body::Link(terms) = entry.content.body
-                && state.links.get(&terms.key) == Some(&terms)
+                && state
+                    .links
+                    .get(&terms.key)
+                    .is_some_and(|open| open.id == terms.id)
             {
                 open.push(ManagedLink::new(
                     terms,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ourspace_e2ee::{
     Key,
     chat::MessageId,
-    community::{Body, Content, Keyring},
+    community::{Body, Content, KeyId, Keyring},
     group::{GroupId, Pass},
 };
 use ourspace_protocol::{
@@ -78,19 +78,23 @@ pub(crate) struct Shared {
     pub(crate) notifications: NotificationLevel,
     /// What the link says, until the entries arrive.
     pub(crate) is_private: bool,
-    /// In a private community: the secret of the link, the pre-shared key, and the secrets of the user's member keys.
+    /// In a private community: the secret of the link until a device has its own slot, the pre-shared key, and the secrets of some member keys.
     pub(crate) link_secret: Option<Key>,
     pub(crate) psk: Option<Key>,
     pub(crate) secrets: Vec<Key>,
+    /// The epoch of the last of those.
+    pub(crate) epoch: u64,
 }
 
 impl Shared {
-    /// Adds the secrets that it lacks, and drops the oldest if there are too many.
-    pub(crate) fn add_secrets(&mut self, mut new: Vec<Key>) {
-        new.retain(|one| !self.secrets.contains(one));
-        self.secrets.extend(new);
-        self.secrets
-            .drain(..self.secrets.len().saturating_sub(MAX_SECRETS));
+    /// Keeps one device's secret of each epoch, so that a new or restored device reads the history while all others are off.
+    pub(crate) fn offer_secret(&mut self, epoch: u64, secret: &Key) {
+        if self.secrets.is_empty() || self.epoch < epoch {
+            self.epoch = epoch;
+            self.secrets.push(secret.clone());
+            self.secrets
+                .drain(..self.secrets.len().saturating_sub(MAX_SECRETS));
+        }
     }
 }
 
@@ -105,8 +109,12 @@ pub(crate) struct DeviceKeys {
     pub(crate) owes_key: bool,
     /// A position in the log after which there are items whose keys are missing.
     pub(crate) locked_after: Option<u64>,
-    /// The state's checksum and the number of `member_key` entries when a moderator last had no key to share.
-    pub(crate) checked: Option<(u64, usize)>,
+    /// The key to write with, as of a hash of the state and a number of `member_key` entries.
+    #[serde(default)]
+    pub(crate) ready: Option<(([u8; 32], usize), KeyId)>,
+    /// When this device gives others a key, unless someone else has by then.
+    #[serde(default)]
+    pub(crate) due: Option<Millis>,
 }
 
 /// How far the history has been fetched.
@@ -125,7 +133,13 @@ pub(crate) struct Membership {
     pub(crate) since: Millis,
     /// The `use` entry, until a holder has accepted it.
     pub(crate) joining: Option<Blob>,
+    /// The link's mirror, which counts the uses as long as it answers.
+    #[serde(default)]
+    pub(crate) counter: Option<String>,
     pub(crate) denial: Option<Denial>,
+    /// Whether a holder has said that a moderator has to let the user in.
+    #[serde(default)]
+    pub(crate) awaits_approval: bool,
     /// `None` once the history is complete.
     pub(crate) backfill: Option<Backfill>,
     /// When the user left. The row stays until their last entries are delivered.
@@ -159,7 +173,9 @@ impl Membership {
             },
             since: now,
             joining: None,
+            counter: None,
             denial: None,
+            awaits_approval: false,
             backfill: Some(Backfill::default()),
             left: None,
             keys: DeviceKeys::default(),
@@ -268,12 +284,10 @@ pub(crate) fn apply_shared(
     let Some(value) = value else {
         return Ok(end(writer, id, now)?);
     };
-    let mut shared: Shared = serde_json::from_str(value).map_err(|_| CommunityError::NotFound)?;
+    let shared: Shared = serde_json::from_str(value).map_err(|_| CommunityError::NotFound)?;
     let known = Membership::load(writer.private(), id)?;
-    match &known {
-        // Two devices may each have published a member key.
-        Some(known) => shared.add_secrets(known.shared.secrets.clone()),
-        None => forget(writer, id)?,
+    if known.is_none() {
+        forget(writer, id)?;
     }
     let membership = Membership {
         shared,

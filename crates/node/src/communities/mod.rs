@@ -12,6 +12,7 @@
 //! keys         publishes, shares and replaces the keys of a private one
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
+//! paging       cuts entries into pages
 //! readers      who may read one at a holder
 //! serve        a holder's answers
 //! page         a mirror's web page of one
@@ -28,6 +29,7 @@ pub(crate) mod ledger;
 pub(crate) mod membership;
 pub(crate) mod moderation;
 pub mod page;
+pub(crate) mod paging;
 mod posting;
 pub(crate) mod progress;
 pub(crate) mod readers;

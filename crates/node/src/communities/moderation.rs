@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
-    community::{Body, ChatLink, Content, MAX_PINS, MAX_RULES, Posting},
+    chat::MessageId,
+    community::{
+        Body, ChatLink, Content, KeyGraph, MAX_PINS, MAX_RULES, Posting, Recipient, member_tag,
+    },
     group::LinkTerms,
     invitation::{Invitation, Ticket},
     link_keys::ShortLink,
@@ -17,7 +20,6 @@ use serde::{Deserialize, Serialize};
 use super::{
     CommunityError,
     editor::{Editor, lists, name_of},
-    keys::Rotation,
     view::{ChatEntry, PostingMode},
 };
 use crate::publishing::clearance::Heard;
@@ -148,7 +150,7 @@ impl Editor<'_, '_> {
             Decision::Ban { account, erase } => self.ban(account, erase),
             Decision::Unban(account) => {
                 self.decide(Body::Unban { account })?;
-                self.share_keys(Rotation::Never)
+                self.renew_key()
             }
             Decision::Remove(post) | Decision::Pin(post) if self.ledger.newest(post)?.is_none() => {
                 Err(CommunityError::NoPost)
@@ -169,25 +171,31 @@ impl Editor<'_, '_> {
         }
     }
 
-    /// In a private community a ban also ends every link, since the banned member may have one.
+    /// In a private community, a ban makes every link need approval, since the banned member may have one.
     fn ban(&mut self, account: Account, erase: bool) -> Result<()> {
         self.require_history()?;
-        if self.state()?.is_private() {
-            self.close_all_links()?;
+        let is_private = self.state()?.is_private();
+        let links = Vec::from_iter(self.state()?.links.keys().copied());
+        for link in links.into_iter().filter(|_| is_private) {
+            self.admit_users(link)?;
         }
         let mut kept = self
             .ledger
             .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
         kept.retain(|one| one.entry.content.body.is_item());
-        if erase && !kept.is_empty() {
+        if erase {
             // The ban alone would hide them only while it lasts.
             let posts = BTreeSet::from_iter(kept.drain(..).filter_map(|one| one.entry.post()));
             let remove = |(account, item)| Body::Remove { account, item };
             self.decide_all(posts.into_iter().map(remove).collect())?;
         }
-        let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
+        let mut keep = Vec::from_iter(kept.iter().map(|one| one.entry.id));
+        // A ban that keeps nothing also erases the member's keys, with which others may have written.
+        keep.extend((is_private && !erase && keep.is_empty()).then_some(MessageId([0; 16])));
+        let keep = lists(&keep);
         let bans = keep.into_iter().map(|keep| Body::Ban { account, keep });
-        self.sign_with_new_keys(self.decisions(bans.collect())?)
+        self.decide_all(bans.collect())?;
+        self.renew_key()
     }
 
     /// Ends an account's appointments, and keeps what it has decided so far. For the user, that is a resignation.
@@ -205,15 +213,9 @@ impl Editor<'_, '_> {
         }
         self.require_history()?;
         let own = self.appointment()?;
-        let mut written = self
+        let written = self
             .ledger
             .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
-        // A key that names a missing one stops all bans, so it must not outlast its maker.
-        written.retain(|one| {
-            !self
-                .graph()
-                .is_some_and(|graph| graph.is_dangling(one.entry.id))
-        });
         let mut all = Vec::new();
         for (&appointment, _) in ended {
             let kept = written
@@ -230,10 +232,27 @@ impl Editor<'_, '_> {
                 });
             }
         }
-        match account != self.own && self.require_keys().is_ok() {
-            // They may have shared the key in an entry that no longer counts.
-            true => self.sign_with_new_keys(all),
-            false => self.sign(all),
+        self.sign(all)?;
+        if account == self.own {
+            Ok(())
+        } else {
+            self.renew_key()
+        }
+    }
+
+    /// Lets in, or turns down, someone who has used a link that needs approval.
+    pub(crate) fn answer_request(&mut self, account: Account, is_approved: bool) -> Result<()> {
+        let mut all = self.ledger.select(&Selection::Requests)?;
+        all.retain(|one| one.entry.author == account);
+        let tags = all
+            .iter()
+            .map(|one| member_tag(self.id, account, one.entry.content.salt));
+        let members = Vec::from_iter(BTreeSet::from_iter(tags));
+        match is_approved {
+            true => self
+                .decide(Body::Admit { members })
+                .and_then(|()| self.renew_key()),
+            false => self.decide(Body::Decline { members }),
         }
     }
 
@@ -243,23 +262,20 @@ impl Editor<'_, '_> {
             mirror: None,
             ..terms.clone()
         })])?;
-        let Some(graph) = self.graph() else {
+        if self.graph().is_none() {
             return self.sign(link);
-        };
-        self.require_keys()?;
-        let membership = self.membership()?;
-        let psk = membership
-            .shared
-            .psk
-            .as_ref()
-            .filter(|_| membership.keys.keyring.has_heads(graph));
-        let access = graph.access(
-            &ticket.community_secret(),
-            psk.ok_or(CommunityError::NoKey)?,
-        )?;
+        }
+        let key = self.current_key()?;
+        let access = KeyGraph::access(&ticket.community_secret(), self.psk()?, key)?;
         link.iter_mut()
             .for_each(|one| one.access = Some(access.clone()));
         self.sign(link)?;
-        self.grant(&[access.key].into())
+        self.grant(
+            key,
+            &[Recipient {
+                key: access.key,
+                xwing: None,
+            }],
+        )
     }
 }

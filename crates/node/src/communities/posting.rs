@@ -112,7 +112,8 @@ impl Editor<'_, '_> {
         if last_round.is_none() {
             content.hints = self.hints(item)?;
         }
-        self.store(vec![self.signed(content, &keys)?])
+        let signed = self.signed(content, &keys)?;
+        self.store(vec![signed])
     }
 
     /// The hints for the authors of an item's target and thread, and for those whom it mentions.

@@ -7,15 +7,15 @@ use ourspace_protocol::{
     account::Account,
     grant::Grant,
     host::{
-        Blob,
-        community::{Access, Proof},
+        community::{Access, Proof, Response},
+        invitation::Denial,
     },
 };
 use ourspace_store::{CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry};
 
 use super::{
     ledger,
-    serve::{page, payloads},
+    paging::{page, payloads},
 };
 
 type Result<T> = std::result::Result<T, StoreError>;
@@ -81,15 +81,40 @@ impl Caller {
                 return Ok(Access::Granted);
             }
         }
-        Ok(Access::Refused)
+        let requests = self.keys(private, row)?;
+        Ok(
+            match requests.iter().any(|one| state.awaits_approval(&one.entry)) {
+                true => Access::Pending,
+                false => Access::Refused,
+            },
+        )
     }
 
-    /// The decisions that have shut the caller out, and the appointments that they need. So it does not have to trust the holder.
-    pub(crate) fn grounds(&self, private: Private<'_>, row: &CommunityRow) -> Result<Vec<Blob>> {
-        let Some((grant, state)) = self.grant.as_ref().zip(ledger::state(private, row)?) else {
-            return Ok(Vec::new());
+    /// The `member_key` entries of the caller's account, whether or not they count.
+    fn keys(&self, private: Private<'_>, row: &CommunityRow) -> Result<Vec<StoredEntry>> {
+        let select = |grant: &Grant| {
+            private.community_entries(row, &Selection::KeysOf(grant.account), usize::MAX)
         };
-        let keys = private.community_entries(row, &Selection::KeysOf(grant.account), usize::MAX)?;
+        self.grant.as_ref().map_or(Ok(Vec::new()), select)
+    }
+
+    /// Adds the decision that has shut the caller out, and the appointments that it needs. So it does not have to trust the holder.
+    pub(crate) fn explain(
+        &self,
+        private: Private<'_>,
+        row: &CommunityRow,
+        response: &mut Response,
+    ) -> Result<()> {
+        let Some((grant, state)) = self.grant.as_ref().zip(ledger::state(private, row)?) else {
+            return Ok(());
+        };
+        let keys = self.keys(private, row)?;
+        let newest = keys.iter().max_by_key(|one| one.position);
+        if state.bans.contains_key(&grant.account)
+            || newest.is_some_and(|one| state.is_declined(&one.entry))
+        {
+            response.denial = response.denial.or(Some(Denial::Declined));
+        }
         let links = BTreeSet::from_iter(
             keys.iter()
                 .filter_map(|one| Some(one.entry.content.pass?.link)),
@@ -108,6 +133,7 @@ impl Caller {
         {
             grounds.push(appointment);
         }
-        Ok(payloads(page(grounds.into_iter().rev().cloned().collect())))
+        response.entries = payloads(page(grounds.into_iter().rev().cloned().collect()));
+        Ok(())
     }
 }

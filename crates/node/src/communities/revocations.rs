@@ -1,7 +1,7 @@
 //! Ends links and the user's revoked devices (spec 19.3, 19.8). Each entry lists what stays, so it needs all that the
 //! holders have.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
     chat::MessageId,
@@ -16,7 +16,6 @@ use ourspace_store::{EntryKind, Selection};
 use super::{
     CommunityError,
     editor::{Editor, lists},
-    keys::Rotation,
 };
 use crate::people::links::ManagedLink;
 
@@ -36,7 +35,7 @@ impl Editor<'_, '_> {
         let devices = self.due_devices()?;
         if !devices.is_empty() {
             self.revoke_devices(&devices)?;
-            self.share_keys(Rotation::Now)?;
+            self.renew_key()?;
         }
         self.close_links(time)
     }
@@ -77,10 +76,9 @@ impl Editor<'_, '_> {
         self.sign(keep.into_iter().map(content).collect())
     }
 
-    /// The links that the user has revoked, and those that have admitted nobody new for a while. Each has the
-    /// urgency of the next key.
-    fn due_links(&self, time: Option<Millis>) -> Result<BTreeMap<Account, Rotation>> {
-        let mut due = BTreeMap::new();
+    /// The links that the user has revoked, and those that have admitted nobody new for a while.
+    fn due_links(&self, time: Option<Millis>) -> Result<Vec<Account>> {
+        let mut due = Vec::new();
         if !self.is_member()? || !self.state()?.is_moderator(self.own) {
             return Ok(due);
         }
@@ -91,10 +89,8 @@ impl Editor<'_, '_> {
             let uses = Selection::Uses(terms.key);
             let is_used_up = self.ledger.count(&uses)? >= terms.limit() as usize
                 && (self.ledger.select(&uses)?.iter()).all(|one| one.entry.date < late);
-            if row.is_some_and(|row| row.revoked.is_some()) {
-                due.insert(terms.key, Rotation::Now);
-            } else if is_used_up || terms.expires < late {
-                due.insert(terms.key, Rotation::WhenDue);
+            if row.is_some_and(|row| row.revoked.is_some()) || is_used_up || terms.expires < late {
+                due.push(terms.key);
             }
         }
         Ok(due)
@@ -103,9 +99,12 @@ impl Editor<'_, '_> {
     /// Ends the links that are due. Their users stay members.
     pub(crate) fn close_links(&mut self, time: Option<Millis>) -> Result<()> {
         let due = self.due_links(time)?;
-        due.keys().try_for_each(|link| self.close_link(*link))?;
-        let rotation = due.into_values().max();
-        rotation.map_or(Ok(()), |rotation| self.share_keys(rotation))
+        due.iter().try_for_each(|link| self.close_link(*link))?;
+        if due.is_empty() {
+            Ok(())
+        } else {
+            self.renew_key()
+        }
     }
 
     pub(crate) fn close_all_links(&mut self) -> Result<()> {
@@ -113,13 +112,21 @@ impl Editor<'_, '_> {
         links.into_iter().try_for_each(|link| self.close_link(link))
     }
 
-    /// Admits a link's users, and revokes it. A private community admits only those whom it lists.
     fn close_link(&mut self, link: Account) -> Result<()> {
+        self.admit_users(link)?;
+        self.decide(Body::Revoke { link })
+    }
+
+    /// Lets a link's users stay, whatever becomes of it. A private community admits only those whom it lists.
+    pub(super) fn admit_users(&mut self, link: Account) -> Result<()> {
         self.require_history()?;
+        let state = self.state()?;
         let mut members = BTreeSet::<MessageId>::new();
-        if self.state()?.is_private() {
+        if state.is_private() {
             let mut all = self.member_key_entries()?;
-            all.retain(|one| one.content.pass.is_some_and(|pass| pass.link == link));
+            all.retain(|one| {
+                one.content.pass.is_some_and(|pass| pass.link == link) && !state.is_admitted(one)
+            });
             members.extend(
                 all.iter()
                     .map(|one| member_tag(self.id, one.author, one.content.salt)),
@@ -135,6 +142,6 @@ impl Editor<'_, '_> {
         let admissions = members.chunks(MAX_LISTED).map(|some| Body::Admit {
             members: some.to_vec(),
         });
-        self.decide_all(admissions.chain([Body::Revoke { link }]).collect())
+        self.decide_all(admissions.collect())
     }
 }

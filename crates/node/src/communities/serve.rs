@@ -7,8 +7,8 @@ use std::{
 };
 
 use ourspace_e2ee::{
-    community::{Body, Entry, Verdict, member_tag},
-    group::{GroupId, LinkTerms},
+    community::{Body, Community, Entry, Verdict, member_tag},
+    group::GroupId,
 };
 use ourspace_protocol::{
     account::Account,
@@ -20,18 +20,17 @@ use ourspace_protocol::{
     },
     time::{MAX_MILLIS, Millis},
 };
-use ourspace_store::{ChangeScope, CommunityRow, Reader, Selection, StoreError, StoredEntry};
+use ourspace_store::{ChangeScope, CommunityRow, Reader, Selection, StoreError};
 
 use super::{
     ledger::{self, Ledger, Signed},
+    paging::{PAGE_ENTRIES, page, payloads},
     readers::Caller,
 };
 use crate::{home::Home, people::links::ManagedLink};
 
 type Result<T> = std::result::Result<T, StoreError>;
 
-/// The most entries in a page. Each has at least 300 bytes.
-pub(crate) const PAGE_ENTRIES: usize = 200;
 /// The most missing files in a reply.
 const MAX_FILES: usize = 200;
 /// The most uploads in progress, and how long one may pause before another replaces it.
@@ -39,22 +38,6 @@ const MAX_UPLOADS: usize = 8;
 const UPLOAD_TIMEOUT: Millis = 30_000;
 /// An older item causes no alert: someone is refilling this holder.
 const RECENT: Millis = 86_400_000;
-
-/// The first of some entries that fit in a page.
-pub(crate) fn page(mut all: Vec<StoredEntry>) -> Vec<StoredEntry> {
-    let mut size = 0;
-    let fits = |one: &&StoredEntry| {
-        size += one.payload.len();
-        size <= PAGE_BYTES
-    };
-    let count = all.iter().take_while(fits).count();
-    all.truncate(count);
-    all
-}
-
-pub(crate) fn payloads(all: Vec<StoredEntry>) -> Vec<Blob> {
-    all.into_iter().map(|one| Blob(one.payload)).collect()
-}
 
 /// A page of a file that was stored for a community. Any other file of this node's is not found.
 pub(crate) fn read_file(
@@ -172,7 +155,11 @@ impl Call<'_> {
         if access == Access::Granted {
             return read(&reader, id, action, response);
         }
-        response.entries = self.caller.grounds(reader.private()?, &row)?;
+        // A newcomer's `use` comes before the key that says who they are now.
+        if access == Access::Refused && !matches!(action, Action::Join(_)) {
+            self.caller
+                .explain(reader.private()?, &row, &mut response)?;
+        }
         Ok(response)
     }
 
@@ -200,7 +187,7 @@ impl Call<'_> {
     ) -> Result<Option<Rejection>> {
         payloads.truncate(PAGE_ENTRIES);
         let reader = self.home.store().read()?;
-        let (batch, invalid) = Signed::verify_new(reader.private()?, row, payloads)?;
+        let (mut batch, invalid) = Signed::verify_new(reader.private()?, row, payloads)?;
         drop(reader);
         if batch.is_empty() {
             return Ok(invalid);
@@ -218,10 +205,10 @@ impl Call<'_> {
                 .map(|one| one.id),
         );
         let rejection = self.edit(row, |ledger| {
-            if access != Access::Granted && !self.may_enter(ledger, &batch)? {
-                return Ok(Some(Rejection::Refused));
-            }
-            let rejection = ledger.receive(batch)?;
+            let is_cut = access != Access::Granted && self.screen(ledger, &mut batch)?;
+            let rejection = ledger
+                .receive(batch)?
+                .or(is_cut.then_some(Rejection::Refused));
             let mut shown = Vec::new();
             for id in recent {
                 let stored = ledger.select(&Selection::Id(id.0))?.pop();
@@ -239,40 +226,46 @@ impl Call<'_> {
         Ok(rejection.or(invalid))
     }
 
-    /// Whether an outsider's entries get past no link that has expired or is used up. The state alone would accept them.
-    fn may_enter(&self, ledger: &Ledger<'_, '_>, batch: &[Signed]) -> Result<bool> {
+    /// Drops what an outsider may not add, although the state would accept it. Returns whether there was any.
+    fn screen(&self, ledger: &Ledger<'_, '_>, batch: &mut Vec<Signed>) -> Result<bool> {
         let Some(state) = &ledger.state else {
-            return Ok(true);
+            return Ok(false);
         };
-        // A user who refills their mirror may send a key before its use.
+        // A user who refills their mirror may send anything before their own key.
         let users = ledger.writer.private().community_users(&ledger.row)?;
-        if self
+        let is_user = self
             .caller
             .grant
             .as_ref()
-            .is_some_and(|grant| users.contains(&grant.account))
-        {
-            return Ok(true);
-        }
-        for Signed { entry, .. } in batch {
-            let terms = entry
-                .content
-                .pass
-                .and_then(|pass| state.links.get(&pass.link));
-            let Some(terms) = terms.filter(|_| !state.is_admitted(entry)) else {
-                continue;
+            .is_some_and(|grant| users.contains(&grant.account));
+        let mut refused = Vec::new();
+        for Signed { entry, .. } in &*batch {
+            let is_allowed = match &entry.content.body {
+                _ if is_user => !state.has_left(entry) || !entry.content.body.is_item(),
+                Body::MemberKey { .. } => self.has_use(ledger, state, entry)?,
+                body => !body.is_item() && !body.is_key_material(),
             };
-            let tag = member_tag(state.id, entry.author, entry.content.salt);
-            let uses = ledger.select(&Selection::Uses(terms.key))?;
-            if uses
-                .iter()
-                .all(|one| one.entry.content.body != Body::Use { tag })
-                && (terms.expires < self.now || uses.len() >= terms.limit() as usize)
-            {
-                return Ok(false);
-            }
+            refused.extend((!is_allowed).then_some(entry.id));
         }
-        Ok(true)
+        batch.retain(|one| !refused.contains(&one.entry.id));
+        Ok(!refused.is_empty())
+    }
+
+    /// Whether an entry's author gets past no link that has expired or is used up.
+    fn has_use(&self, ledger: &Ledger<'_, '_>, state: &Community, entry: &Entry) -> Result<bool> {
+        let terms = entry
+            .content
+            .pass
+            .and_then(|pass| state.links.get(&pass.link));
+        let Some(terms) = terms.filter(|_| !state.is_admitted(entry)) else {
+            return Ok(true);
+        };
+        let tag = member_tag(state.id, entry.author, entry.content.salt);
+        let uses = ledger.select(&Selection::Uses(terms.key))?;
+        Ok(uses
+            .iter()
+            .any(|one| one.entry.content.body == Body::Use { tag })
+            || terms.expires >= self.now && uses.len() < terms.limit() as usize)
     }
 
     /// Counts and stores a use in one transaction, so that a link admits no more people than it has uses.
@@ -292,11 +285,7 @@ impl Call<'_> {
                 .and_then(|state| state.links.get(&key));
             let Some(terms) = terms else {
                 let all = ledger.select(&Selection::State)?;
-                // A ban ends a private community's links without a `revoke`.
-                let is_about_it = |body: &Body| match body {
-                    Body::Revoke { link } | Body::Link(LinkTerms { key: link, .. }) => *link == key,
-                    _ => false,
-                };
+                let is_about_it = |body: &Body| *body == Body::Revoke { link: key };
                 return Ok(Some(
                     match all.iter().any(|one| is_about_it(&one.entry.content.body)) {
                         true => Denial::Revoked,

@@ -52,7 +52,7 @@ impl From<PostingMode> for Posting {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MemberState {
-    /// This device has yet to reach a node that keeps the community.
+    /// This device has yet to reach a node that keeps the community, or a moderator has yet to let you in.
     Joining,
     /// The link has not admitted them.
     Refused,
@@ -85,8 +85,10 @@ pub struct CommunityView {
     pub name: String,
     /// Whether it is end-to-end encrypted.
     pub private: bool,
-    /// Whether this device lacks its newest key, so that it can neither read new posts nor write.
+    /// Whether this device lacks the key of some posts. It gets that when another member is online.
     pub awaits_key: bool,
+    /// Whether a moderator has yet to let you in.
+    pub awaits_approval: bool,
     /// Its description and rules, as plain text; may be empty.
     pub rules: String,
     /// Whether it has a picture.
@@ -125,6 +127,8 @@ pub struct CommunityView {
     pub rejection: Option<Rejection>,
     /// For a moderator: how many posts and replies are held, and members who have only liked or voted.
     pub held: usize,
+    /// For a moderator: how many people ask to join.
+    pub requests: usize,
 }
 
 impl CommunityView {
@@ -192,6 +196,7 @@ pub(crate) fn standing(
         Some(state) if state.bans.contains_key(&own) => MemberState::Banned,
         Some(state) if membership.joining.is_none() => match state.proves_membership(&probe) {
             true => MemberState::Member,
+            false if state.awaits_approval(&probe) => MemberState::Joining,
             false => MemberState::NotAdmitted,
         },
         _ => MemberState::Joining,
@@ -233,6 +238,7 @@ pub(crate) fn community(
         name: membership.shared.name.clone(),
         private: membership.shared.is_private,
         awaits_key: false,
+        awaits_approval: membership.awaits_approval,
         rules: String::new(),
         picture: false,
         posting: PostingMode::Members,
@@ -259,18 +265,20 @@ pub(crate) fn community(
         rejection: (holders.iter().find_map(rejection))
             .or(was_dropped.then_some(Rejection::Dropped)),
         held: 0,
+        requests: 0,
     };
     let Some(state) = state else {
         return Ok(view);
     };
     view.private = state.is_private();
-    view.awaits_key = state
-        .keys
-        .as_ref()
-        .is_some_and(|graph| !membership.keys.keyring.has_heads(graph))
+    view.awaits_key = membership.keys.locked_after.is_some()
         && matches!(view.state, MemberState::Member | MemberState::Moderator);
     if state.is_moderator(own) {
         view.held = items::held(private, row)?.len();
+        let requests = private.community_entries(row, &Selection::Requests, usize::MAX)?;
+        view.requests =
+            std::collections::BTreeSet::from_iter(requests.iter().map(|one| one.entry.author))
+                .len();
     }
     view.posting = match state.posting(MAX_MILLIS) {
         Posting::Members => PostingMode::Members,

@@ -11,7 +11,7 @@ use ourspace_protocol::host::{
 use ourspace_store::{CommunityRow, Selection};
 
 use super::exchange::{Exchange, Result};
-use crate::communities::serve::{PAGE_ENTRIES, page, payloads};
+use crate::communities::paging::{PAGE_ENTRIES, page, payloads};
 
 impl Exchange<'_> {
     /// Exchanges the entries that one side lacks, bucket by bucket. The state comes first, since it judges the rest.

@@ -2,7 +2,7 @@
 //!
 //! A device sends its own entries, and takes those that the holder pushes. It reads the log for any that it has missed.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use ourspace_e2ee::{community::Entry, group::GroupId};
 use ourspace_protocol::{
@@ -10,7 +10,6 @@ use ourspace_protocol::{
     host::{
         Blob, Refusal,
         community::{Access, Action, Delivery, Rejection, Response, Summary, Update},
-        invitation::Denial,
     },
     time::Millis,
 };
@@ -23,16 +22,14 @@ use super::{
 };
 use crate::{
     communities::{
-        keys::Rotation,
         ledger::{Ledger, MAX_BYTES, Signed},
         membership::{Backfill, Membership},
+        paging::{PAGE_ENTRIES, page, payloads},
         progress::{HolderState, Progress},
         readers::Caller,
-        serve::{PAGE_ENTRIES, page, payloads},
     },
     handle::Node,
     hosting::{HostCall, HostError, client::link_client::CALL_TIMEOUT},
-    publishing::clearance::Heard,
 };
 
 pub(super) type Result<T> = std::result::Result<T, HostError>;
@@ -44,8 +41,6 @@ const COMPARE_DELAY: Backoff = Backoff::new(Duration::from_secs(2), Duration::fr
 /// The same at a holder that sends only summaries, and those late.
 const LATE_COMPARE_DELAY: Backoff =
     Backoff::new(SUMMARY_DELAY.saturating_mul(2), Duration::from_mins(10));
-/// The wait before a joiner asks a holder again that lacks the link.
-const JOIN_RETRY: Millis = 5_000;
 /// The shortest time between two checks of what is to be signed without the user.
 const MAINTENANCE_INTERVAL: Millis = 2_000;
 /// How long the holder that supplies the history may pause before another takes over.
@@ -57,7 +52,7 @@ pub(super) struct Remote {
     pub(super) summary: Option<Summary>,
     pub(super) access: Access,
     /// Whether this device has answered a refusal with the user's keys.
-    has_introduced: bool,
+    pub(super) has_introduced: bool,
     /// Whether the checksums have been equal.
     has_agreed: bool,
     /// The log on this device after the last exchange.
@@ -87,11 +82,11 @@ pub(super) struct Exchange<'s> {
 }
 
 /// What is stored about an exchange.
-struct Stored {
-    membership: Membership,
-    row: CommunityRow,
-    progress: Progress,
-    unsent: Vec<StoredEntry>,
+pub(super) struct Stored {
+    pub(super) membership: Membership,
+    pub(super) row: CommunityRow,
+    pub(super) progress: Progress,
+    pub(super) unsent: Vec<StoredEntry>,
 }
 
 impl Exchange<'_> {
@@ -111,7 +106,7 @@ impl Exchange<'_> {
         self.note(&mut response)?;
         match response.access {
             Access::Granted => Ok(response),
-            Access::Refused if only_adds => Ok(response),
+            Access::Pending | Access::Refused if only_adds => Ok(response),
             _ => Err(Refusal::Other.into()),
         }
     }
@@ -120,7 +115,8 @@ impl Exchange<'_> {
     pub(super) fn note(&mut self, response: &mut Response) -> Result<()> {
         self.remote.access = response.access;
         self.remote.summary = (response.access == Access::Granted).then_some(response.summary);
-        if response.access == Access::Refused && !response.entries.is_empty() {
+        self.note_admission(response)?;
+        if response.access != Access::Granted && !response.entries.is_empty() {
             let entries = std::mem::take(&mut response.entries);
             self.commit(
                 Response {
@@ -159,6 +155,10 @@ impl Exchange<'_> {
         self.commit(response, |ledger| self.save(ledger, progress))
     }
 
+    pub(super) fn wake_at(&mut self, time: Millis) {
+        *self.wake = Some(self.wake.map_or(time, |other| other.min(time)));
+    }
+
     pub(super) fn row(&self) -> Result<Option<CommunityRow>> {
         Ok(self
             .node
@@ -169,7 +169,7 @@ impl Exchange<'_> {
             .community(self.id)?)
     }
 
-    fn load(&self) -> Result<Option<Stored>> {
+    pub(super) fn load(&self) -> Result<Option<Stored>> {
         let reader = self.node.home().store().read()?;
         let private = reader.private()?;
         let membership = match self.holder.is_peer_of_mirror {
@@ -287,8 +287,8 @@ impl Exchange<'_> {
         } = stored;
         let summary = self.remote.summary;
         if let Some(entry) = membership.joining {
-            self.join(entry).await?;
-        } else if self.remote.access == Access::Refused {
+            return self.join(entry, membership.counter).await;
+        } else if self.remote.access != Access::Granted {
             match (
                 self.remote.has_introduced || self.holder.is_peer_of_mirror,
                 unsent.is_empty(),
@@ -341,68 +341,8 @@ impl Exchange<'_> {
             .is_due(delay, self.node.now(), self.wake)
     }
 
-    /// Fetches what is `wanted` of the entries behind the holder's summary, and returns how far that has come.
-    pub(super) async fn hear(&mut self, wanted: Heard, deadline: Instant) -> Result<Heard> {
-        let mut has_compared = false;
-        while let Some((stored, summary)) = self.load()?.zip(self.remote.summary) {
-            let Stored {
-                membership,
-                row,
-                progress,
-                unsent,
-            } = stored;
-            if summary.sum == row.sum {
-                self.agree(&membership, &row, progress, !unsent.is_empty())?;
-                return Ok(Heard::Everything);
-            } else if Instant::now() >= deadline {
-                break;
-            } else if !progress.has_state || summary.last != progress.read {
-                self.read_log(progress).await?;
-            } else if wanted < Heard::Everything {
-                return Ok(Heard::Removals);
-            } else if let Some(backfill) = membership.backfill {
-                if !self.read_history(&row, backfill).await? {
-                    return Ok(Heard::Removals);
-                }
-            } else if std::mem::replace(&mut has_compared, true) {
-                return Ok(Heard::Everything);
-            } else {
-                self.compare(&row).await?;
-            }
-        }
-        Ok(Heard::Nothing)
-    }
-
-    async fn join(&mut self, entry: Blob) -> Result<()> {
-        let denial = self.call(Action::Join(entry)).await?.denial;
-        if denial == Some(Denial::NotFound) {
-            // The holder lacks the link so far.
-            *self.wake = Some(self.node.now() + JOIN_RETRY);
-            self.remote.access = Access::NotFound;
-            return Ok(());
-        }
-        self.remote.has_introduced = false;
-        self.commit(Response::default(), |ledger| {
-            ledger.writer.set_scope(ChangeScope::Any);
-            Membership::update(ledger.writer.private(), self.id, |one| match denial {
-                Some(_) => one.denial = one.joining.as_ref().and(denial),
-                None => drop(one.joining.take_if(|_| one.denial.is_none())),
-            })
-        })?;
-        self.node.refresh_clients();
-        Ok(())
-    }
-
-    /// Shows a holder of a private log that the user is a member.
-    async fn introduce(&mut self) -> Result<()> {
-        self.remote.has_introduced = true;
-        let keys = self.node.communities().introduction(self.id);
-        let keys = keys.map_err(|error| HostError::Other(error.to_string()))?;
-        self.call(Action::Put(keys)).await.map(drop)
-    }
-
     /// Notes that both sides have the same entries.
-    fn agree(
+    pub(super) fn agree(
         &mut self,
         membership: &Membership,
         row: &CommunityRow,
@@ -439,16 +379,14 @@ impl Exchange<'_> {
         if self.holder.is_peer_of_mirror {
             return Ok(false);
         } else if self.remote.maintained.abs_diff(now) < MAINTENANCE_INTERVAL {
-            *self.wake = Some(
-                self.wake
-                    .unwrap_or(Millis::MAX)
-                    .min(now + MAINTENANCE_INTERVAL),
-            );
+            self.wake_at(now + MAINTENANCE_INTERVAL);
             return Ok(false);
         }
         self.remote.maintained = now;
-        if let Err(error) = self.node.communities().maintain(self.id, Rotation::WhenDue) {
-            tracing::debug!(%error, "could not maintain a community");
+        match self.node.communities().maintain(self.id, true) {
+            Ok(true) => self.wake_at(now + MAINTENANCE_INTERVAL),
+            Ok(false) => {}
+            Err(error) => tracing::debug!(%error, "could not maintain a community"),
         }
         Ok(self.load()?.is_some_and(|stored| !stored.unsent.is_empty()))
     }
@@ -476,7 +414,7 @@ impl Exchange<'_> {
         Ok(())
     }
 
-    async fn read_log(&mut self, mut progress: Progress) -> Result<()> {
+    pub(super) async fn read_log(&mut self, mut progress: Progress) -> Result<()> {
         let action = Action::Log {
             after: progress.read,
             only_state: !progress.has_state,
@@ -494,14 +432,18 @@ impl Exchange<'_> {
     }
 
     /// Fetches the next page of the history. Returns false if that is not this holder's part.
-    async fn read_history(&mut self, row: &CommunityRow, backfill: Backfill) -> Result<bool> {
+    pub(super) async fn read_history(
+        &mut self,
+        row: &CommunityRow,
+        backfill: Backfill,
+    ) -> Result<bool> {
         let now = self.node.now();
         let peer = self.holder.address.peer.clone();
         let other = backfill
             .source
             .filter(|(other, at)| *other != peer && at.abs_diff(now) < BACKFILL_TIMEOUT);
         if other.is_some() {
-            *self.wake = Some(self.wake.unwrap_or(Millis::MAX).min(now + BACKFILL_TIMEOUT));
+            self.wake_at(now + BACKFILL_TIMEOUT);
         }
         if other.is_some() || row.bytes > MAX_BYTES / 2 {
             return Ok(false);

@@ -14,7 +14,7 @@ use ourspace_store::Selection;
 
 use super::{
     Result,
-    exchange::{Exchange, Remote},
+    exchange::{self, Exchange, Remote, Stored},
     peers::Holder,
 };
 use crate::{
@@ -35,6 +35,40 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(20);
 /// Whether a holder's word counts. That of someone who is being shut out does not.
 fn is_source(holder: &Holder, targets: &[Account]) -> bool {
     holder.announcer.is_none_or(|one| !targets.contains(&one))
+}
+
+impl Exchange<'_> {
+    /// Fetches what is `wanted` of the entries behind the holder's summary, and returns how far that has come.
+    async fn hear(&mut self, wanted: Heard, deadline: Instant) -> exchange::Result<Heard> {
+        let mut has_compared = false;
+        while let Some((stored, summary)) = self.load()?.zip(self.remote.summary) {
+            let Stored {
+                membership,
+                row,
+                progress,
+                unsent,
+            } = stored;
+            if summary.sum == row.sum {
+                self.agree(&membership, &row, progress, !unsent.is_empty())?;
+                return Ok(Heard::Everything);
+            } else if Instant::now() >= deadline {
+                break;
+            } else if !progress.has_state || summary.last != progress.read {
+                self.read_log(progress).await?;
+            } else if wanted < Heard::Everything {
+                return Ok(Heard::Removals);
+            } else if let Some(backfill) = membership.backfill {
+                if !self.read_history(&row, backfill).await? {
+                    return Ok(Heard::Removals);
+                }
+            } else if std::mem::replace(&mut has_compared, true) {
+                return Ok(Heard::Everything);
+            } else {
+                self.compare(&row).await?;
+            }
+        }
+        Ok(Heard::Nothing)
+    }
 }
 
 /// `targets` are the accounts that are being banned or dismissed.

@@ -5,6 +5,7 @@
 //! sync       the session with one of those
 //! exchange   the exchange of one community's entries in it
 //! hear       asks all of them before something is encrypted, or someone is shut out
+//! join       how a newcomer gets in
 //! compare    the repair of differences
 //! files      the exchange of files
 //! serve      the answers to other devices
@@ -15,6 +16,7 @@ mod compare;
 mod exchange;
 mod files;
 mod hear;
+mod join;
 pub(crate) mod peers;
 pub(crate) mod push;
 mod retry;

@@ -215,8 +215,15 @@ impl Communities<'_> {
                 HolderState::load(reader.private()?, &holder.address.peer)?.is_reachable,
             )
         };
+        let reader = self.0.home().store().read();
+        let counter = reader.and_then(|reader| Membership::load(reader.private()?, id));
+        let counter = counter
+            .ok()
+            .flatten()
+            .and_then(|one| one.joining.and(one.counter));
         all.sort_by_cached_key(|one| {
             (
+                counter.as_ref() != Some(&one.address.peer),
                 !is_reachable(one).unwrap_or(false),
                 !one.is_own,
                 one.account.is_some(),

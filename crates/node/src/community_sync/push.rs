@@ -19,8 +19,8 @@ use tokio::sync::mpsc;
 
 use crate::communities::{
     ledger,
+    paging::{PAGE_ENTRIES, page},
     readers::Caller,
-    serve::{PAGE_ENTRIES, page},
 };
 
 type Result<T> = std::result::Result<T, StoreError>;
@@ -244,7 +244,7 @@ impl Round<'_> {
                 }
             }
             (None, Some(log)) if response.access == Access::Refused => {
-                response.entries = caller.grounds(self.private, &log.row)?
+                caller.explain(self.private, &log.row, &mut response)?
             }
             _ => {}
         }

@@ -115,7 +115,7 @@ impl Communities<'_> {
             exchange.run_until(&|| false).await?;
             match exchange.transfer_files().await {
                 _ if exchange.remote.access == Access::NotFound => self.note_dropped(holder, id)?,
-                Err(_) if exchange.remote.access == Access::Refused => {}
+                Err(_) if exchange.remote.access != Access::Granted => {}
                 result => result?,
             }
         }

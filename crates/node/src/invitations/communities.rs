@@ -3,7 +3,9 @@
 use ourspace_e2ee::{community::Body, group::GroupId, invitation::Invitation};
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
+    account::Account,
     host::{PairingCode, invitation::MAX_LIFETIME},
+    time::Millis,
     tox::Peer,
 };
 use ourspace_store::{Private, Selection};
@@ -26,6 +28,16 @@ use crate::{
     waiting::{self, Action},
 };
 
+/// A link as its community's entries have it.
+pub(super) struct CommunityLink {
+    pub(super) name: String,
+    pub(super) used: usize,
+    /// Whether it needs approval, as it does after a ban.
+    pub(super) approve: bool,
+    /// Those who wait for that, since when, and the names that they give.
+    pub(super) requests: Vec<(Account, Millis, Option<String>)>,
+}
+
 impl Invitations<'_> {
     /// The user's community with the ID that a link has as its group.
     pub(super) fn community(self, id: Option<Peer>) -> Result<Option<CommunityView>> {
@@ -40,7 +52,10 @@ impl Invitations<'_> {
             return Ok(Progress::of(InvitationState::Open));
         };
         Ok(match view.state {
-            MemberState::Joining => Progress::of(InvitationState::Waiting),
+            MemberState::Joining => Progress {
+                awaits_approval: view.awaits_approval,
+                ..Progress::of(InvitationState::Waiting)
+            },
             MemberState::Refused => Progress::refused(view.refusal),
             MemberState::NotAdmitted => Progress::of(InvitationState::Open),
             MemberState::Member | MemberState::Moderator => Progress::of(InvitationState::Accepted),
@@ -54,6 +69,7 @@ impl Invitations<'_> {
         let now = self.0.safe_time();
         let mut rng = attach::rng()?;
         let code = guest_code(text).and_then(|code| code.parse::<PairingCode>().ok());
+        let counter = code.as_ref().map(|code| code.peer.clone());
         let peers = invitation
             .link
             .peers()
@@ -70,6 +86,7 @@ impl Invitations<'_> {
             }
             let mut new = known.unwrap_or(Membership::new(*id, name, now));
             new.shared.is_private |= invitation.is_private;
+            new.counter = counter;
             new.set_addresses(addresses.collect());
             use_link(&mut new, self.0.account(), invitation.ticket, &mut rng, now)
                 .map_err(FriendError::from)?;
@@ -98,7 +115,7 @@ impl Invitations<'_> {
                 snapshot
                     .community(id.peer())
                     .is_ok_and(|view| match view.state {
-                        MemberState::Joining => false,
+                        MemberState::Joining => view.awaits_approval,
                         MemberState::Refused => true,
                         _ => view.has_history || has_posts(),
                     })
@@ -120,20 +137,33 @@ impl Invitations<'_> {
         Ok(())
     }
 
-    /// The name of a link's community and the number of its uses, if the user is a moderator and it is open.
+    /// What a community says about one of its links, if the user is a moderator and it is open.
     pub(super) fn community_link(
         self,
         private: Private<'_>,
         link: &ManagedLink,
-    ) -> Result<Option<(String, usize)>> {
+    ) -> Result<Option<CommunityLink>> {
         let Some(row) = link.group.map_or(Ok(None), |id| private.community(id))? else {
             return Ok(None);
         };
-        let is_managed = Membership::load(private, row.id)?.is_some()
-            && ledger::state(private, &row)?
-                .is_some_and(|state| state.is_moderator(self.0.account()));
-        let used = private.count_community_entries(&row, &Selection::Uses(link.terms.key))?;
-        Ok(is_managed.then_some((row.name, used)))
+        let state = Membership::load(private, row.id)?.and(ledger::state(private, &row)?);
+        let Some(state) = state.filter(|state| state.is_moderator(self.0.account())) else {
+            return Ok(None);
+        };
+        let key = link.terms.key;
+        let requests = private.community_entries(&row, &Selection::Requests, usize::MAX)?;
+        let requests = requests
+            .into_iter()
+            .map(|one| one.entry)
+            .filter(|one| one.content.pass.is_some_and(|pass| pass.link == key));
+        Ok(Some(CommunityLink {
+            used: private.count_community_entries(&row, &Selection::Uses(key))?,
+            approve: state.links.get(&key).is_some_and(|terms| terms.approve),
+            requests: requests
+                .map(|one| (one.author, one.date.min(self.0.now()), one.content.name))
+                .collect(),
+            name: row.name,
+        }))
     }
 
     /// Revokes in their community the links that are marked as revoked, and returns whether that is done.

@@ -48,7 +48,7 @@ pub struct OpenLink {
     pub created: String,
     /// When it expires (RFC 3339).
     pub expires: String,
-    /// How many people it admits; null for any number up to 250.
+    /// How many people it admits; null for any number up to 1,000.
     pub uses: Option<u32>,
     /// How many have used it.
     pub used: u32,
@@ -114,9 +114,12 @@ impl Invitations<'_> {
             if link.is_community && community.is_none() {
                 continue;
             }
-            let used = community.as_ref().map_or(users.len(), |(_, used)| *used);
+            let used = community.as_ref().map_or(users.len(), |one| one.used);
             let used = u32::try_from(used).map_or(u32::MAX, |used| used.max(link.used));
-            if link.terms.uses == Some(1) && used > 0 {
+            let has_requests = community
+                .as_ref()
+                .is_some_and(|one| !one.requests.is_empty());
+            if link.terms.uses == Some(1) && used > 0 && !has_requests {
                 continue;
             }
             let mut waiting: BTreeMap<Account, (Millis, String)> = BTreeMap::new();
@@ -139,6 +142,12 @@ impl Invitations<'_> {
                     waiting.insert(account, (date, known.unwrap_or(name)));
                 }
             }
+            for (account, date, name) in community.iter().flat_map(|one| one.requests.clone()) {
+                let known = Some(read::name(&reader, account)?).filter(|one| !one.is_empty());
+                let request = waiting.entry(account).or_insert((date, String::new()));
+                request.1 = known.or(name).unwrap_or(request.1.clone());
+            }
+            let approve = link.terms.approve || community.as_ref().is_some_and(|one| one.approve);
             let mut waiting = Vec::from_iter(waiting);
             waiting.sort_by_key(|(_, (date, _))| *date);
             let issued = link.issued.as_ref();
@@ -148,14 +157,14 @@ impl Invitations<'_> {
                 group: peer,
                 community: peer.filter(|_| link.is_community),
                 group_name: community
-                    .map(|(name, _)| name)
+                    .map(|one| one.name)
                     .or(group.map(|group| group.name().to_owned())),
                 made_by: link.by,
                 created: rfc3339(link.created),
                 expires: rfc3339(link.terms.expires),
                 uses: link.terms.uses,
                 used,
-                approve: link.terms.approve,
+                approve,
                 history: link.history,
                 on_mirror: link.terms.mirror.is_some()
                     && issued.map_or(!is_missing, |one| one.is_registered)
@@ -307,6 +316,12 @@ impl Invitations<'_> {
         let account = request.account;
         let now = self.0.safe_time();
         let mut link = self.load(id)?;
+        if let Some(community) = link.group.filter(|_| link.is_community) {
+            let answered = self.0.communities().edit(community, |editor| {
+                editor.answer_request(account, is_approved)
+            });
+            return answered.map_err(InvitationError::Community);
+        }
         if link.group.is_none() && is_approved {
             if !link.needs_confirmation() && !link.take_use(account) {
                 return Err(Denial::UsedUp.into());

@@ -82,7 +82,7 @@ pub enum InvitationError {
     )]
     Claimed,
     /// The number of uses is out of range.
-    #[error("a link can admit 1 to 250 people")]
+    #[error("a link can admit 1 to 1,000 people")]
     Uses,
     /// The lifetime is.
     #[error("a link can be valid for 1 second to 180 days")]

@@ -2,18 +2,19 @@
 
 use std::fs;
 
+use ourspace_e2ee::community::{Body, Entry};
 use serde_json::json;
 
 use super::public::{
     community, contains, go_offline, join, link, members, photo, post, post_photo, posts, reaches,
     show,
 };
-use super::stores::decryptable;
+use super::stores::{decryptable, entries};
 use crate::{
     chain::{list, text},
     events::answers::{START, answer, expects},
     feeds::peers_disk::wav,
-    invitations::links::{links, member_of, open, person},
+    invitations::links::{create, links, member_of, open, person},
     messages::{
         chats::{refuses, restore},
         direct::{second_device, without_tox},
@@ -21,6 +22,7 @@ use crate::{
     mirrors::hosting::mirror,
     nodes::{Node, until},
     owner::device,
+    served::Guest,
 };
 
 pub(crate) fn found(node: &Node) -> String {
@@ -99,7 +101,7 @@ fn a_mirror_keeps_it_for_members_who_are_never_online_together_and_cannot_read_i
 }
 
 #[test]
-fn a_banned_member_reads_nothing_new_and_cannot_return_by_an_old_link() {
+fn a_banned_member_reads_nothing_new_and_an_old_link_then_needs_approval() {
     let mirror = mirror();
     let [ada, bob, mut cy] = ["Ada", "Bob", "Cy"].map(|name| member_of(&mirror, name));
     let id = &found(&ada);
@@ -112,7 +114,7 @@ fn a_banned_member_reads_nothing_new_and_cannot_return_by_an_old_link() {
     go_offline(&mut cy, id);
 
     community(&ada, &["ban", id, &bob.account]);
-    assert!(links(&ada).is_empty());
+    assert_eq!(links(&ada)[0]["approve"], true);
     post(&ada, id, "After");
     community(&ada, &["edit", id, "--rules", "New rules"]);
     cy.start();
@@ -125,15 +127,27 @@ fn a_banned_member_reads_nothing_new_and_cannot_return_by_an_old_link() {
     assert_eq!(community(&bob, &["show", id])["rules"], "Zugzwang");
     refuses(&bob.shell, &["post", "--community", id, "Again"], "banned");
 
-    let dee = person("Dee");
-    let refused = dee.shell.run_with(&["invite", "accept"], text(old));
-    assert!(
-        refused.code != 0 && refused.err.contains("revoked"),
-        "{}",
-        refused.err
-    );
-    join(&dee, &link(&ada, id));
-    show(&[&dee], id, &all);
+    let [dee, eve, fay] = ["Dee", "Eve", "Fay"].map(person);
+    for node in [&dee, &eve] {
+        assert_eq!(open(node, "accept", old)["awaits_approval"], true);
+        assert!(entries(&node.shell, id).is_empty());
+    }
+    until("the requests, by name", || {
+        let requests = links(&ada)
+            .into_iter()
+            .flat_map(|link| list(&link["requests"]).to_vec());
+        Vec::from_iter(requests.map(|one| one["display_name"].clone())) == ["Dee", "Eve"]
+    });
+    let page = Guest::enter(&ada.app).page(&format!("/communities/{id}"));
+    assert!(page.contains("2 people ask to join"), "{page}");
+    ada.shell.run(&["invite", "approve", &dee.account]).ok();
+    ada.shell.run(&["invite", "decline", &eve.account]).ok();
+    reaches(&eve, id, "refusal", &json!("declined"));
+    join(&fay, &link(&ada, id));
+    show(&[&dee, &fay], id, &all);
+    post(&dee, id, "Approved");
+    let all = [&all[..], &["Approved"]].concat();
+    assert!(entries(&eve.shell, id).is_empty());
 
     community(&ada, &["unban", id, &bob.account]);
     show(&[&bob], id, &all);
@@ -200,19 +214,23 @@ fn the_keys_reach_another_device_and_a_restored_one_but_not_a_revoked_one() {
     post(&phone, id, "Third");
     show(&[&restored, &bob], id, &["First", "Second", "Third"]);
 
-    // The key is replaced once the moderator's device has the member's new one.
     bob.shell
         .run(&["device", "revoke", &device(&phone.shell)])
         .ok();
-    let mut count = 0;
-    until("a post that the revoked device cannot read", || {
-        count += 1;
-        let words = format!("Secret {count}");
-        post(&restored, id, &words);
-        let reads = |node| posts(node, id)[0]["content_text"] == words;
-        until("the post at the member's own device", || reads(&bob));
-        !decryptable(&phone.shell, &restored.shell, id).contains(&words)
+    until("the revocation at the writer", || {
+        let is_bobs = |one: &Entry| {
+            matches!(one.content.body, Body::RevokeDevices { .. })
+                && one.author.to_string() == bob.account
+        };
+        entries(&restored.shell, id).iter().any(is_bobs)
     });
+    post(&restored, id, "Secret");
+    show(&[&bob], id, &["First", "Second", "Third", "Secret"]);
+    assert_eq!(
+        decryptable(&phone.shell, &restored.shell, id),
+        ["First", "Second", "Third"]
+    );
+    assert!(posts(&phone, id).len() < 4);
 }
 
 #[test]
@@ -282,13 +300,62 @@ fn a_member_who_leaves_gets_no_later_key() {
     bob.shell.run(&["community", "leave", id]).ok();
     until("the departure", || members(&ada, id) == ["Ada"]);
     drop(bob);
-    let kept = without_tox(kept);
-    kept.dial(&ada);
-    let mut count = 0;
-    until("a post that the kept keys do not decrypt", || {
-        count += 1;
-        let words = format!("After leaving {count}");
-        post(&ada, id, &words);
-        !decryptable(&kept.shell, &ada.shell, id).contains(&words)
+    post(&ada, id, "After leaving");
+    assert_eq!(decryptable(&kept, &ada.shell, id), ["While in it"]);
+}
+
+#[test]
+fn after_a_departure_the_link_still_admits_while_everyone_is_off() {
+    let mirror = mirror();
+    let [mut ada, bob] = ["Ada", "Bob"].map(|name| member_of(&mirror, name));
+    let id = &found(&ada);
+    let url = &link(&ada, id);
+    join(&bob, url);
+    post(&ada, id, "Before");
+    show(&[&bob], id, &["Before"]);
+    let kept = restore(&bob);
+    until("the member", || members(&ada, id) == ["Ada", "Bob"]);
+    bob.shell.run(&["community", "leave", id]).ok();
+    until("the departure", || members(&ada, id) == ["Ada"]);
+    post(&ada, id, "After Bob left");
+    go_offline(&mut ada, id);
+
+    let cy = person("Cy");
+    join(&cy, url);
+    post(&cy, id, "From a newcomer");
+    show(&[&cy], id, &["Before", "From a newcomer"]);
+    reaches(&cy, id, "awaits_key", &json!(true));
+    ada.start();
+    show(
+        &[&ada, &cy],
+        id,
+        &["Before", "After Bob left", "From a newcomer"],
+    );
+    reaches(&cy, id, "awaits_key", &json!(false));
+    assert_eq!(decryptable(&kept, &ada.shell, id), ["Before"]);
+
+    join(&bob, url);
+    show(
+        &[&bob],
+        id,
+        &["Before", "After Bob left", "From a newcomer"],
+    );
+    until("the return", || members(&ada, id) == ["Ada", "Bob", "Cy"]);
+}
+
+#[test]
+fn a_link_for_two_admits_two_of_six_at_once() {
+    let mirror = mirror();
+    let ada = member_of(&mirror, "Ada");
+    let id = &found(&ada);
+    let link = &create(&ada, &["--community", id, "--uses", "2"])["link"];
+    let all = ["A", "B", "C", "D", "E", "F"].map(person);
+    let admitted = std::thread::scope(|scope| {
+        let accept = |node: &Node| node.shell.run_with(&["invite", "accept"], text(link)).code == 0;
+        let threads = all.each_ref().map(|node| scope.spawn(move || accept(node)));
+        threads.map(|thread| thread.join().unwrap())
     });
+    assert_eq!(admitted.iter().filter(|is_in| **is_in).count(), 2);
+    until("the members", || members(&ada, id).len() == 3);
+    assert_eq!(links(&ada)[0]["used"], 2);
 }

@@ -60,10 +60,13 @@ fn fill(mirror: &Node, link: &Value, members: usize, posts: usize) {
     let state = Vec::from_iter(state.into_iter().map(|one| one.entry));
     drop(reader);
     let crowd = Crowd::new(&invitation, &link_key, &state, members);
-    for page in Vec::from_iter(crowd.history(posts, now).map(Blob)).chunks(200) {
+    let proof = Some(crowd.proof());
+    let all = Vec::from_iter(crowd.history(posts, now).map(Blob));
+    let (first, rest) = all.split_at(1);
+    for page in [first].into_iter().chain(rest.chunks(200)) {
         let call = Call {
             id: id.0,
-            proof: None,
+            proof: proof.clone(),
             action: Action::Put(page.to_vec()),
         };
         assert_eq!(

@@ -2,7 +2,7 @@
 
 use ourspace_e2ee::{
     Key,
-    community::{Body, Community, Entry, Keyring},
+    community::{Body, Community, Entry, Keyring, Secret},
     group::GroupId,
 };
 use ourspace_node::Home;
@@ -56,6 +56,8 @@ pub(crate) fn decryptable(secrets: &Shell, writer: &Shell, id: &str) -> Vec<Stri
     let mut keyring: Keyring = from_value(stored["keys"]["keyring"].clone()).unwrap();
     let mut secrets: Vec<Key> = from_value(shared["secrets"].clone()).unwrap();
     secrets.extend(from_value::<Option<Key>>(shared["link_secret"].clone()).unwrap());
+    secrets.extend(from_value::<Option<Key>>(stored["keys"]["own"][1].clone()).unwrap());
+    let secrets = Vec::from_iter(secrets.into_iter().map(|key| Secret { key, serial: None }));
     let log = entries(writer, id);
     let graph = Community::of(group_id(id), &log).unwrap().keys.unwrap();
     keyring.learn(

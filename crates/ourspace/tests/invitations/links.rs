@@ -229,8 +229,8 @@ fn bad_links_and_options_are_named_and_cost_no_use() {
     let ada = member_of(&mirror, "Ada");
     let id = &choir(&ada);
     for (option, value, cause) in [
-        ("--uses", "0", "1 to 250"),
-        ("--uses", "251", "1 to 250"),
+        ("--uses", "0", "1 to 1,000"),
+        ("--uses", "1001", "1 to 1,000"),
         ("--expires", "181d", "180 days"),
         ("--expires", "2001-01-01", "180 days"),
         ("--expires", "soon", "duration"),
@@ -243,7 +243,10 @@ fn bad_links_and_options_are_named_and_cost_no_use() {
         );
     }
     let brief = create(&ada, &["--group", id, "--expires", "1s"]);
-    let new = create(&ada, &["--group", id, "--uses", "250", "--expires", "180d"]);
+    let new = create(
+        &ada,
+        &["--group", id, "--uses", "1000", "--expires", "180d"],
+    );
     let bea = person("Bea");
     let url = text(&new["url"]);
     refuses(

@@ -189,7 +189,7 @@ pub struct Response {
     pub files: Vec<Cid>,
     /// Why an entry or a file was not stored.
     pub rejection: Option<Rejection>,
-    /// Why a `join` was not stored.
+    /// Why a `join` was not stored, or `Declined` for a caller who is banned or was turned down.
     pub denial: Option<Denial>,
 }
 
@@ -200,6 +200,8 @@ pub enum Access {
     Granted,
     /// The holder does not keep it, or not for others.
     NotFound,
+    /// The caller waits for a moderator's approval.
+    Pending,
     /// The caller is no member there. The response has no summary, and only the entries that say why.
     Refused,
 }

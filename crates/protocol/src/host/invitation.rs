@@ -6,7 +6,7 @@ use super::Blob;
 use crate::{account::Account, time::Millis};
 
 /// The most accounts that one link admits.
-pub const MAX_USES: u32 = 250;
+pub const MAX_USES: u32 = 1_000;
 /// The longest time for which a link is valid.
 pub const MAX_LIFETIME: Millis = 180 * 86_400_000;
 /// How long after a link's expiry an acceptance can still arrive, and its state is kept.

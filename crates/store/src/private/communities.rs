@@ -4,7 +4,7 @@ use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{account::Account, dag::Cid, host::community::Summary};
 use rusqlite::{Row, params};
 
-use super::{Private, community_entries::Selection, uint};
+use super::{Private, uint};
 use crate::{
     db::{blob_refs::int, writer::Writer},
     error::StoreError,
@@ -83,12 +83,15 @@ impl Private<'_> {
 
     pub fn community_summary(&self, of: &CommunityRow) -> Result<Summary> {
         let sql = "SELECT count(*) FROM community_file WHERE community = ? AND bytes IS NULL";
+        let unsent = "SELECT 1 FROM community_entry WHERE community = ? AND is_local AND position > ? AND +verdict < 2 LIMIT 1";
         Ok(Summary {
             sum: of.sum,
             last: of.last,
             files: of.files,
             missing: self.one(sql, [of.number], |row| uint(row, 0))?.unwrap_or(0),
-            wants_ack: self.count_community_entries(of, &Selection::Local(of.delivered))? > 0,
+            wants_ack: self
+                .one(unsent, [of.number, int(of.delivered)], |_| Ok(()))?
+                .is_some(),
         })
     }
 

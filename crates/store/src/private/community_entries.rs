@@ -92,10 +92,13 @@ pub enum Selection {
     Uses(Account),
     /// All `member` entries, and one shown post of each author.
     Members,
-    /// The `member_key` entries of a private community.
+    /// The shown `member_key` entries of a private community.
     MemberKeys,
+    /// The held ones, which ask to join.
+    Requests,
     /// An author's `member_key` entries, also the refused ones.
     KeysOf(Account),
+    /// The held items.
     Held,
     /// The held and the refused ones.
     NotShown,
@@ -160,9 +163,14 @@ impl Selection {
                 "NULL",
                 vec![],
             ),
-            Self::MemberKeys => ("kind = 7 AND +verdict < 2", "NULL", vec![]),
+            Self::MemberKeys => ("kind = 7 AND +verdict = 0", "NULL", vec![]),
+            Self::Requests => ("verdict > 0 AND verdict = 1 AND +kind = 7", "+date", vec![]),
             Self::KeysOf(author) => ("kind = 7 AND author = ?2", "NULL", vec![blob(&author.0)]),
-            Self::Held => ("verdict > 0 AND verdict = 1", "+date", vec![]),
+            Self::Held => (
+                "verdict > 0 AND verdict = 1 AND +kind <> 7",
+                "+date",
+                vec![],
+            ),
             Self::NotShown => ("verdict > 0", "NULL", vec![]),
             Self::RefusedBefore(time) => (
                 "verdict > 0 AND verdict = 2 AND judged < ?2",

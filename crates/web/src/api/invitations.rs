@@ -113,7 +113,7 @@ pub(super) struct NewLink {
     group: Option<Peer>,
     /// A community's ID, instead. It needs the friends scope.
     community: Option<Peer>,
-    /// How many people it admits, up to 250. By default, one friend or any number of members.
+    /// How many people it admits, up to 1,000. By default, one friend or any number of members.
     uses: Option<u32>,
     /// After how many seconds it expires: at most 180 days, and 14 by default.
     expires_in: Option<u64>,

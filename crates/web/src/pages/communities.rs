@@ -52,7 +52,7 @@ impl From<CommunityError> for PageError {
             CommunityError::Banned => "community-banned",
             CommunityError::NotAdmitted => "community-not-admitted",
             CommunityError::NotSynced => "community-joining",
-            CommunityError::NoKey => "community-awaits-key",
+            CommunityError::NoKey => "community-loading",
             CommunityError::NoHistory => "community-loading",
             CommunityError::NotModerator => "community-not-moderator",
             CommunityError::NotSenior => "community-not-senior",
@@ -72,12 +72,11 @@ pub(super) fn path(id: Peer) -> String {
 /// The message key that says why the user cannot take part, if they cannot.
 fn obstacle(community: &CommunityView) -> Option<&'static str> {
     match community.state {
+        _ if community.awaits_approval => Some("invitation-approval"),
         MemberState::Joining => Some("community-joining"),
         MemberState::Refused => community.refusal.map(invitation::denial_key),
         MemberState::Banned | MemberState::NotAdmitted => shut_out(community),
-        MemberState::Member | MemberState::Moderator => {
-            community.awaits_key.then_some("community-awaits-key")
-        }
+        MemberState::Member | MemberState::Moderator => None,
     }
 }
 
@@ -160,6 +159,7 @@ impl Page {
         let only_moderators = is_member && community.posting == PostingMode::Moderators;
         let hints = [
             obstacle(community),
+            community.awaits_key.then_some("community-awaits-key"),
             only_moderators.then_some("community-only-moderators"),
             delivery,
         ];

@@ -23,7 +23,6 @@ use crate::{
     communities::{
         CommunityChange, CommunityError, CommunityOptions, CommunityView, Decision, MemberState,
         editor::Editor,
-        keys::Rotation,
         membership::{self, Membership, id_of},
     },
     handle::Communities,
@@ -163,13 +162,15 @@ impl Communities<'_> {
                 && editor.is_named()?
             {
                 editor.set_presence(Presence::Left)?;
-                editor.withdraw_keys()?;
             }
             match view.state {
                 // Nobody should join a community that has no moderator.
                 MemberState::Moderator if is_alone => editor.close_all_links()?,
                 MemberState::Moderator => editor.apply(Decision::Dismiss(editor.own))?,
                 _ => {}
+            }
+            if editor.is_member()? {
+                editor.leave_keys()?;
             }
             Ok(membership::end(
                 editor.ledger.writer,
@@ -277,9 +278,10 @@ impl Communities<'_> {
     }
 
     /// Signs what is due without the user, and queues the revocations, which need the holders' answer.
-    pub(crate) fn maintain(self, id: GroupId, rotation: Rotation) -> Result<()> {
+    /// Only a device that `is_synced` with a holder sees to the keys. Returns whether it waits for its turn with those.
+    pub(crate) fn maintain(self, id: GroupId, is_synced: bool) -> Result<bool> {
         if !self.0.home().may_sign_unasked()? {
-            return Ok(());
+            return Ok(false);
         }
         let holders = self.own_holders()?;
         let identity = Identity::load(self.0.home())?;
@@ -287,18 +289,21 @@ impl Communities<'_> {
         let time = self.0.confirmed_time();
         self.0.home().write(|writer| {
             if Membership::load(writer.private(), id)?.is_none() {
-                return Ok(());
+                return Ok(false);
             }
             let mut editor = Editor::open(writer, &identity, id, now)?;
             waiting::track_revocations(&editor, time)?;
             if !editor.may_act_unasked()? {
-                return Ok(());
+                return Ok(false);
             }
             for (peer, addresses) in &holders {
                 editor.announce(peer, addresses)?;
             }
+            if !is_synced {
+                return Ok(false);
+            }
             editor.publish_key()?;
-            editor.share_keys(rotation)
+            editor.tend_keys()
         })
     }
 
@@ -333,7 +338,7 @@ impl Communities<'_> {
         let all = store.read()?.private()?.documents::<Membership>()?;
         for one in all {
             let Some(left) = one.left else {
-                if let Err(error) = self.maintain(one.id, Rotation::Never) {
+                if let Err(error) = self.maintain(one.id, false) {
                     tracing::debug!(%error, "could not maintain a community");
                 }
                 continue;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_e2ee::community::{Community, Entry, KeyId};
+use ourspace_e2ee::community::{Community, Entry, KeyId, Secret};
 use ourspace_store::Selection;
 
 use super::{BATCH, Ledger, Result, state};
@@ -30,14 +30,12 @@ impl Ledger<'_, '_> {
         if let Some(graph) = &community.keys {
             let link = shared.link_secret.as_ref();
             shared.psk = shared.psk.take().or_else(|| graph.psk(link?));
-            let secrets = Vec::from_iter(
-                shared
-                    .secrets
-                    .iter()
-                    .chain(link)
-                    .chain(reader.membership.keys.own.iter().map(|(_, secret)| secret))
-                    .cloned(),
-            );
+            let own = reader.membership.keys.own.iter().map(|(_, secret)| secret);
+            let secrets = shared.secrets.iter().chain(link).chain(own);
+            let secrets = Vec::from_iter(secrets.map(|key| Secret {
+                key: key.clone(),
+                serial: None,
+            }));
             new.extend(
                 shared
                     .psk
@@ -90,11 +88,11 @@ impl Ledger<'_, '_> {
         let reader = self
             .reader
             .as_ref()
-            .filter(|_| entry.content.body.is_item());
+            .filter(|_| !entry.content.body.is_state());
         reader.is_some_and(|reader| !reader.membership.keys.keyring.can_open(entry))
     }
 
-    /// Remembers an item that this transaction has added to the log, if one of its keys is missing.
+    /// Remembers an entry that this transaction has added to the log, if one of its keys is missing.
     pub(super) fn note_if_locked(&self, entry: &Entry) -> Result<()> {
         match self.is_locked(entry) {
             true => self.note_locked_after(self.row.last),

@@ -236,10 +236,11 @@ fn changed(view: &CommunityView, context: &Context) -> Result<(), Failure> {
 
 fn summary(view: &CommunityView) -> String {
     let state = match view.state {
+        _ if view.awaits_approval => "waiting for a moderator's approval",
         MemberState::Joining => "waiting for a node that keeps it; keep yours running",
         MemberState::Refused => &view.refusal.map(|one| one.to_string()).unwrap_or_default(),
         _ if view.awaits_key => {
-            "waiting for its newest key, which comes when a moderator is online"
+            "you can post; some earlier posts come when another member is online"
         }
         MemberState::NotAdmitted if view.private => {
             "your link is no longer valid; ask for a new one"

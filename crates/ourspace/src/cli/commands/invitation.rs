@@ -93,7 +93,7 @@ pub(super) struct Create {
     /// The ID or name of a community that you moderate
     #[arg(long, value_name = "ID", conflicts_with_all = ["group", "history", "phone"])]
     community: Option<String>,
-    /// How many people it admits, up to 250 [default: 1 for a friend, 250 for a group]
+    /// How many people it admits, up to 1000 [default: 1 for a friend, 1000 for a group]
     #[arg(long, value_name = "N")]
     uses: Option<u32>,
     /// After how long it expires, such as 6h or 30d, or on which date; at most 180 days [default: 14d]

@@ -84,7 +84,7 @@ fn a_flood_of_requests_spends_no_use_and_wakes_no_member() {
 }
 
 #[test]
-fn a_link_has_at_most_250_uses_and_a_user_200_links() {
+fn a_link_has_at_most_1000_uses_and_a_user_200_links() {
     let folder = tempfile::tempdir().unwrap();
     let home = &Home::open_or_make(folder.path()).unwrap();
     for secret in 0..200 {
@@ -96,12 +96,12 @@ fn a_link_has_at_most_250_uses_and_a_user_200_links() {
     ));
     let ask = |number| enter(home, account(number), [0; 16], &Blob::default(), NOW).unwrap();
     assert!(
-        (0..250)
+        (0..1_000)
             .chain([0])
             .map(ask)
             .all(|one| matches!(one, Reply::Admitted { .. }))
     );
-    assert_eq!(ask(250), Reply::Denied(Denial::UsedUp));
+    assert_eq!(ask(1_000), Reply::Denied(Denial::UsedUp));
     // A link that is used up makes room.
     register(home, 200, false).unwrap();
 }

@@ -39,7 +39,7 @@ pub(super) enum Command {
         /// List a group chat by its invitation link, which every reader then sees
         #[arg(long, num_args = 2, value_names = ["NAME", "LINK"])]
         add_chat: Vec<String>,
-        /// Let anyone who finds its web page join, for 180 days or 250 people
+        /// Let anyone who finds its web page join, for 180 days or 1,000 people
         #[arg(long, value_name = "true|false")]
         join_button: Option<bool>,
         /// Stop listing the group chat with this name

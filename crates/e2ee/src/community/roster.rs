@@ -1,0 +1,192 @@
+//! The devices that get a private community's next key (spec 19.10).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ourspace_protocol::account::Account;
+
+use super::{
+    body::Body,
+    entry::Entry,
+    keys::{Prekey, PublicKey, Recipient, SlotTag},
+    state::Community,
+};
+
+/// The most devices of one member that get slots.
+const MEMBER_DEVICES: usize = 16;
+/// The most devices for which slots are X-Wing, which takes 13 times the bytes.
+const XWING_DEVICES: usize = 250;
+
+/// A device, with the tags of the keys that it is taken to have. The recipient is the newest.
+#[derive(Clone, Debug)]
+struct Device {
+    recipient: Recipient,
+    tags: Vec<SlotTag>,
+}
+
+/// The recipients of a key, as one of them sees them.
+#[derive(Clone, Debug)]
+pub struct Roster {
+    devices: Vec<Device>,
+    own: Vec<SlotTag>,
+    /// The prekeys that have been replaced twice. A key for one of those is spent, so keys change weekly without a clock.
+    pub(super) stale: BTreeSet<SlotTag>,
+    pub(super) has_xwing: bool,
+}
+
+impl Roster {
+    /// The devices that are not in an audience.
+    pub(super) fn outside<'r>(
+        &'r self,
+        audience: &'r BTreeSet<SlotTag>,
+    ) -> impl Iterator<Item = &'r Recipient> {
+        let is_outside = |one: &&Device| !one.tags.iter().any(|tag| audience.contains(tag));
+        self.devices
+            .iter()
+            .filter(is_outside)
+            .map(|one| &one.recipient)
+    }
+
+    pub(super) fn has_own(&self, audience: &BTreeSet<SlotTag>) -> bool {
+        self.own.iter().any(|tag| audience.contains(tag))
+    }
+
+    pub fn device_count(&self) -> usize {
+        self.devices.len()
+    }
+}
+
+/// What a `member_key` entry publishes.
+#[derive(Clone, Copy)]
+struct Published<'e> {
+    entry: &'e Entry,
+    key: PublicKey,
+    prekey: Option<&'e Prekey>,
+}
+
+impl Published<'_> {
+    fn serial(&self) -> u64 {
+        self.prekey.map_or(0, |one| one.serial)
+    }
+}
+
+impl Community {
+    /// Each member's devices, each with its keys from the newest to the oldest.
+    fn devices<'e>(
+        &self,
+        entries: impl IntoIterator<Item = &'e Entry>,
+    ) -> BTreeMap<Account, Vec<Vec<Published<'e>>>> {
+        let mut published: BTreeMap<Account, Vec<Published<'_>>> = BTreeMap::new();
+        let mut withdrawals = BTreeSet::new();
+        for entry in entries {
+            if let Body::MemberKey {
+                key,
+                withdrawn,
+                prekey,
+            } = &entry.content.body
+                && self.is_meant(entry)
+                && self.is_current(entry)
+            {
+                let one = Published {
+                    entry,
+                    key: *key,
+                    prekey: prekey.as_ref(),
+                };
+                published.entry(entry.author).or_default().push(one);
+                withdrawals.extend(withdrawn.then_some((entry.author, *key)));
+            }
+        }
+        let mut all = BTreeMap::new();
+        for (account, mut keys) in published {
+            // A revoked device may know the secrets of the account's other devices.
+            let epoch = keys
+                .iter()
+                .map(|one| one.entry.epoch)
+                .fold(self.epoch_of(account), u64::max);
+            keys.retain(|one| {
+                one.entry.epoch == epoch && !withdrawals.contains(&(account, one.key))
+            });
+            keys.sort_by_key(|one| std::cmp::Reverse((one.serial(), one.entry.date, one.key)));
+            let mut devices: Vec<Vec<Published<'_>>> = Vec::new();
+            for one in keys {
+                let is_same = |first: &Published<'_>| match (first.prekey, one.prekey) {
+                    (Some(_), Some(_)) => first.entry.device == one.entry.device,
+                    _ => first.key == one.key,
+                };
+                match devices
+                    .iter_mut()
+                    .find(|keys| keys.first().is_some_and(is_same))
+                {
+                    Some(keys) => keys.push(one),
+                    None => devices.push(vec![one]),
+                }
+            }
+            devices.sort_by_key(|keys| {
+                std::cmp::Reverse(keys.first().map(|one| (one.entry.date, one.key)))
+            });
+            devices.truncate(MEMBER_DEVICES);
+            all.extend((!devices.is_empty()).then_some((account, devices)));
+        }
+        all
+    }
+
+    /// The newest key of each member's devices.
+    pub fn member_keys(&self, entries: &[Entry]) -> BTreeMap<Account, BTreeSet<PublicKey>> {
+        let newest = |devices: Vec<Vec<Published<'_>>>| {
+            devices
+                .iter()
+                .filter_map(|keys| Some(keys.first()?.key))
+                .collect()
+        };
+        self.devices(entries)
+            .into_iter()
+            .map(|(account, devices)| (account, newest(devices)))
+            .collect()
+    }
+
+    /// The recipients among some `member_key` entries, and this device with its newest key.
+    pub fn roster(&self, entries: &[Entry], own: &Recipient) -> Roster {
+        let mut devices = Vec::new();
+        let mut stale = BTreeSet::new();
+        for keys in self.devices(entries).into_values().flatten() {
+            let Some(newest) = keys.first() else {
+                continue;
+            };
+            let (fresh, old): (Vec<&Published<'_>>, Vec<_>) = keys
+                .iter()
+                .partition(|one| newest.serial() - one.serial() < 2);
+            stale.extend(old.iter().map(|one| one.key.tag()));
+            devices.push(Device {
+                recipient: Recipient {
+                    key: newest.key,
+                    xwing: newest.prekey.map(|one| one.xwing.clone()),
+                },
+                tags: fresh.iter().map(|one| one.key.tag()).collect(),
+            });
+        }
+        let listed = devices.iter().find(|one| one.recipient.key == own.key);
+        let own = listed.map(|one| one.tags.clone()).unwrap_or_else(|| {
+            devices.push(Device {
+                recipient: own.clone(),
+                tags: vec![own.key.tag()],
+            });
+            vec![own.key.tag()]
+        });
+        // Nobody can spend keys by naming another device's as an old one of their own.
+        for tag in devices.iter().flat_map(|one| &one.tags) {
+            stale.remove(tag);
+        }
+        let has_xwing = devices.len() <= XWING_DEVICES
+            && self.keys.as_ref().is_some_and(|keys| !keys.has_history);
+        if !has_xwing {
+            devices
+                .iter_mut()
+                .for_each(|one| one.recipient.xwing = None);
+        }
+        Roster {
+            devices,
+            own,
+            stale,
+            has_xwing,
+        }
+    }
+}

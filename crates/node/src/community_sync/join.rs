@@ -1,0 +1,84 @@
+//! How a device gets in at a holder: the use of its link, its key, and perhaps a moderator's approval (spec 19.8).
+
+use ourspace_protocol::{
+    host::{
+        Blob,
+        community::{Access, Action, Response},
+        invitation::Denial,
+    },
+    time::Millis,
+};
+use ourspace_store::ChangeScope;
+
+use super::exchange::{Exchange, Result};
+use crate::{communities::membership::Membership, hosting::HostError};
+
+/// The wait before a joiner asks again at a holder that lacks the link, or that has to leave it to the link's mirror.
+const JOIN_RETRY: Millis = 2_000;
+
+impl Exchange<'_> {
+    fn change_membership(&self, change: impl FnOnce(&mut Membership)) -> Result<()> {
+        self.node.home().write(|writer| {
+            writer.set_scope(ChangeScope::Any);
+            Ok::<_, HostError>(Membership::update(writer.private(), self.id, change)?)
+        })?;
+        self.node.refresh_clients();
+        Ok(())
+    }
+
+    /// Has the holder count a use, and returns whether it has answered. Holders that each counted could admit too many.
+    pub(super) async fn join(&mut self, entry: Blob, counter: Option<String>) -> Result<bool> {
+        let is_counter = counter.as_ref() == Some(&self.holder.address.peer);
+        if counter.is_some() && !is_counter {
+            self.wake_at(self.node.now() + JOIN_RETRY);
+            return Ok(false);
+        }
+        let denial = match self
+            .call(Action::Join(entry))
+            .await
+            .map(|response| response.denial)
+        {
+            Ok(denial) if denial != Some(Denial::NotFound) => denial,
+            result => {
+                if is_counter {
+                    self.change_membership(|one| one.counter = None)?;
+                }
+                self.wake_at(self.node.now() + JOIN_RETRY);
+                return result.map(|_| false);
+            }
+        };
+        self.remote.has_introduced = false;
+        self.change_membership(|one| match denial {
+            Some(_) => one.denial = one.joining.as_ref().and(denial),
+            None => drop(one.joining.take_if(|_| one.denial.is_none())),
+        })?;
+        Ok(true)
+    }
+
+    /// Shows a holder of a private log that the user is a member.
+    pub(super) async fn introduce(&mut self) -> Result<()> {
+        self.remote.has_introduced = true;
+        let keys = self.node.communities().introduction(self.id);
+        let keys = keys.map_err(|error| HostError::Other(error.to_string()))?;
+        self.call(Action::Put(keys)).await.map(drop)
+    }
+
+    /// Notes whether the user waits for approval, or was turned down. Only a device that has never read the log believes the latter.
+    pub(super) fn note_admission(&mut self, response: &Response) -> Result<()> {
+        let is_pending = response.access == Access::Pending;
+        let is_declined = response.denial == Some(Denial::Declined)
+            && self.row()?.is_some_and(|row| row.sum == 0);
+        let membership = Membership::load(self.node.home().store().read()?.private()?, self.id)?;
+        if response.access == Access::NotFound
+            || membership.is_none_or(|one| one.awaits_approval == is_pending && !is_declined)
+        {
+            return Ok(());
+        }
+        // An applicant's key comes again, with their name.
+        self.remote.has_introduced &= !is_pending;
+        self.change_membership(|one| {
+            one.awaits_approval = is_pending;
+            one.denial = one.denial.or(is_declined.then_some(Denial::Declined));
+        })
+    }
+}
