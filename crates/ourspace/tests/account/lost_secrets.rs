@@ -64,7 +64,10 @@ fn the_app_starts_a_recovery_on_the_same_computer() {
     assert!(app.send("/settings/recover", &[]).text().contains(&next));
     let address = url::Url::parse(&node.app).unwrap().authority().to_owned();
     until("the restart", || {
-        node.shell.names().contains(&kept) && TcpStream::connect(&address).is_ok()
+        // The port answers with 503 until the new server is ready.
+        node.shell.names().contains(&kept)
+            && TcpStream::connect(&address).is_ok()
+            && app.get(&next).status != 503
     });
     assert!(
         app.page(&next)

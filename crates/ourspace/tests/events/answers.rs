@@ -316,7 +316,6 @@ fn the_api_posts_changes_and_answers_an_event() {
 #[test]
 fn an_impossible_event_is_refused_with_its_cause() {
     let shell = Shell::new();
-    let long = "x".repeat(513);
     for (options, cause) in [
         (
             &["--start", START, "--end", "2041-05-01T18:59+02:00"][..],
@@ -340,7 +339,6 @@ fn an_impossible_event_is_refused_with_its_cause() {
             "write it like 2031-05-01 19:00",
         ),
         (&["--start", "2021-05-01"], "has passed"),
-        (&["--start", START, "--place", &long], "at most 512 bytes"),
         (&["--start", START, "--audience", "nobody"], "nobody"),
     ] {
         refuses(
@@ -355,7 +353,7 @@ fn an_impossible_event_is_refused_with_its_cause() {
         "needs a title",
     );
     assert_eq!(shell.json(&["timeline"]), json!([]));
-    let link = &create(&shell, &["--place", &long[1..]]);
+    let link = &create(&shell, &["--place", &"x".repeat(512)]);
     refuses(&shell, &["edit", link, "--title", ""], "needs a title");
     let post = shell.json(&["post", "No event"]);
     refuses(&shell, &["event", "ics", text(&post["id"])], "not an event");

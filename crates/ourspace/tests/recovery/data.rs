@@ -125,7 +125,12 @@ fn the_app_renews_a_device_from_the_phrase_after_an_earlier_revocation() {
     ada.post(&["Hello"]);
     let lost = owner::device(&second_device(&ada).shell);
     ada.shell.run(&["device", "revoke", &lost]).ok();
-    let new = beside(phrases.restore().1, &ada);
+    let mut shell = phrases.restore().1;
+    // With the password, the node would renew itself.
+    shell
+        .env
+        .push(("OURSPACE_PASSWORD", "not the password".to_owned()));
+    let new = beside(shell, &ada);
     until("the banner", || has_banner(&new, "until it is renewed"));
     let app = Guest::enter(&new.app);
     let device = owner::device(&new.shell);
