@@ -63,7 +63,9 @@ impl Node {
                     });
                     sender.send_if_modified(|old| {
                         let previous = std::mem::replace(old, holder);
-                        (&previous.deliveries, &previous.private) != (&old.deliveries, &old.private)
+                        previous.deliveries != old.deliveries
+                            || previous.private != old.private
+                            || previous.epoch != old.epoch
                     });
                 }
             }
@@ -106,7 +108,11 @@ impl Node {
         let mut is_full = true;
         loop {
             if holder.has_changed().ok()? {
-                session.holder = holder.borrow_and_update().clone();
+                let current = holder.borrow_and_update().clone();
+                match current.epoch == session.holder.epoch {
+                    true => session.holder = current,
+                    false => session = Session::new(current),
+                }
                 stream = None;
             }
             session = self.sync_with(session, is_full).await?;

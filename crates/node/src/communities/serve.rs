@@ -233,11 +233,9 @@ impl Call<'_> {
         };
         // A user who refills their mirror may send anything before their own key.
         let users = ledger.writer.private().community_users(&ledger.row)?;
-        let is_user = self
-            .caller
-            .grant
-            .as_ref()
-            .is_some_and(|grant| users.contains(&grant.account));
+        let is_user = self.caller.grant.as_ref().is_some_and(|grant| {
+            users.contains(&grant.account) && !state.bans.contains_key(&grant.account)
+        });
         let mut refused = Vec::new();
         for Signed { entry, .. } in &*batch {
             let is_allowed = match &entry.content.body {

@@ -63,10 +63,11 @@ impl Exchange<'_> {
         self.call(Action::Put(keys)).await.map(drop)
     }
 
-    /// Notes whether the user waits for approval, or was turned down. Only a device that has never read the log believes the latter.
+    /// Notes whether the user waits for approval, or was turned down. Only a device that has shown its key, and has never read the log, believes the latter.
     pub(super) fn note_admission(&mut self, response: &Response) -> Result<()> {
         let is_pending = response.access == Access::Pending;
-        let is_declined = response.denial == Some(Denial::Declined)
+        let is_declined = self.remote.has_introduced
+            && response.denial == Some(Denial::Declined)
             && self.row()?.is_some_and(|row| row.sum == 0);
         let membership = Membership::load(self.node.home().store().read()?.private()?, self.id)?;
         if response.access == Access::NotFound

@@ -18,7 +18,7 @@ use crate::{
     community_sync::Result,
     handle::Communities,
     hosting::{HostCall, MirrorAddress, NodeAddresses, client},
-    identity::device_trust,
+    identity::{Identity, device_trust},
 };
 
 /// A peer that may keep some of the user's communities.
@@ -36,6 +36,8 @@ pub(crate) struct Holder {
     pub(crate) communities: BTreeSet<GroupId>,
     /// Those that the user reads as a member.
     pub(crate) private: BTreeSet<GroupId>,
+    /// The epoch of the grant that this device shows it. A stream keeps the proof that it was opened with.
+    pub(crate) epoch: u64,
     /// What it is to push. For its other communities it only stands by.
     pub(crate) deliveries: BTreeMap<GroupId, Delivery>,
 }
@@ -56,6 +58,7 @@ fn holder<'m>(all: &'m mut BTreeMap<String, Holder>, peer: &str) -> &'m mut Hold
         is_peer_of_mirror: false,
         communities: BTreeSet::new(),
         private: BTreeSet::new(),
+        epoch: 0,
         deliveries: BTreeMap::new(),
     })
 }
@@ -152,6 +155,10 @@ impl Communities<'_> {
             return self.other_mirrors();
         }
         let mut all = self.holders(None)?;
+        if all.values().any(|one| !one.private.is_empty()) {
+            let epoch = Identity::load(self.0.home())?.grant.get().grant.epoch;
+            all.values_mut().for_each(|one| one.epoch = epoch);
+        }
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let mut ranked = Vec::from_iter(all.values_mut());
@@ -240,7 +247,7 @@ impl Communities<'_> {
             all.iter()
                 .any(|one| one.is_reachable && one.progress.contains_key(id))
         };
-        Ok(!holder.communities.iter().all(is_reached))
+        Ok(!holder.is_peer_of_mirror && !holder.communities.iter().all(is_reached))
     }
 
     /// The best address of each announced mirror of a community that this device has reached.

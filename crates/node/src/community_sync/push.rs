@@ -36,8 +36,8 @@ const MAX_LOGS: usize = 500;
 /// A peer ID, its encoded subscription, and its stream.
 pub(crate) type NewSubscriber = (String, Vec<u8>, mpsc::Sender<Vec<u8>>);
 
-/// What decides who may read a log: whether it is served, the hash of its state, and the number of its members' keys.
-type Roster = (bool, [u8; 32], usize);
+/// What decides who may read a log: whether it is served, the hash of its state, and the numbers of members' keys and of requests.
+type Roster = (bool, [u8; 32], usize, usize);
 
 /// A log, as of its last change.
 struct Log {
@@ -144,6 +144,7 @@ impl Subscribers {
                             row.is_served,
                             private.community_state_hash(&row)?,
                             private.count_community_entries(&row, &Selection::MemberKeys)?,
+                            private.count_community_entries(&row, &Selection::Requests)?,
                         ),
                         summary: private.community_summary(&row)?,
                         row,

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use ourspace_e2ee::community::Body;
 use ourspace_node::{Home, api};
 use ourspace_protocol::host::community::{Access, Action, Call, Proof};
 use ourspace_testkit::signing::{TestKey, grant, sign_grant};
@@ -15,8 +16,10 @@ use super::{
 };
 use crate::{
     invitations::links::{member_of, person},
+    messages::direct::second_device,
     mirrors::hosting::{mirror, stable_mirror},
     nodes::{Node, until},
+    owner::device,
 };
 
 fn signal(node: &Node, signal: &str) {
@@ -142,4 +145,28 @@ fn an_author_without_a_mirror_learns_that_a_subscriber_has_the_post() {
     signal(&bob, "-CONT");
     reaches(&ada, id, "unsent", &json!(0));
     show(&[&bob], id, &["Pushed"]);
+}
+
+#[test]
+fn a_member_who_has_revoked_a_device_still_gets_what_is_pushed() {
+    let mirror = mirror();
+    let [ada, bob] = ["Ada", "Bob"].map(|name| member_of(&mirror, name));
+    let id = &found(&ada);
+    join(&bob, &link(&ada, id));
+    let phone = second_device(&bob);
+    reaches(&phone, id, "state", &json!("member"));
+    bob.shell
+        .run(&["device", "revoke", &device(&phone.shell)])
+        .ok();
+    until("the revocation", || {
+        let all = entries(&ada.shell, id);
+        all.iter()
+            .any(|one| matches!(one.content.body, Body::RevokeDevices { .. }))
+    });
+    let all = ["One", "Two", "Three"];
+    for count in 1..=all.len() {
+        post(&ada, id, all[count - 1]);
+        show(&[&bob], id, &all[..count]);
+    }
+    assert_eq!(count_items(&phone, id), 0);
 }
