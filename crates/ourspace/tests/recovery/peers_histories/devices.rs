@@ -32,11 +32,16 @@ impl World {
 
     /// All public posts that the mirror has, the markers of removals among them, must outlive the revocation.
     pub(super) fn lose(&mut self) {
+        let lost = device(self.devices[1].host.shell());
+        let known = self.devices[0].host.shell().json(&["device", "list"]);
+        // A device that was restored while the first was off is not in its list yet, so the user could not revoke it.
+        if list(&known).iter().all(|one| one["device"] != lost) {
+            return;
+        }
         self.devices[1].host.kill();
         let mut kept = self.mirror.posts(&self.phrases.account);
         kept.retain(|_| self.knows_mirror(0));
         self.checks.acknowledged.extend(kept);
-        let lost = device(self.devices[1].host.shell());
         let first = self.devices[0].host.shell();
         first.run(&["device", "revoke", &lost]).ok();
         self.start_mirror();
