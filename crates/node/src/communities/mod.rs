@@ -13,7 +13,7 @@
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
 //! paging       cuts entries into pages
-//! readers      who may read one at a holder
+//! readers      access control for reads
 //! serve        a holder's answers
 //! page         a mirror's web page of one
 //! view         what the frontends show

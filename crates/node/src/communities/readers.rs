@@ -1,4 +1,4 @@
-//! Who may read a log at a holder (spec 19.7).
+//! Access control for reads of a log (spec 19.7).
 
 use std::collections::BTreeSet;
 

@@ -17,7 +17,7 @@ use crate::{communities::membership::id_of, hosting::handles, reading::read::Rea
 pub struct Takedown {
     /// Whether it is a whole community.
     pub is_community: bool,
-    /// Whose files they are, if the URL says.
+    /// The account that owns the files; `None` for a community.
     pub owner: Option<Account>,
     /// The start of the public post that they belong to, or the file's alt text.
     pub excerpt: Option<String>,
