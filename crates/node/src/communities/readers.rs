@@ -127,7 +127,9 @@ impl Caller {
             Body::Revoke { link } => links.contains(link),
             _ => false,
         };
-        let mut grounds = Vec::from_iter(all.iter().rev().filter(is_ground).take(1));
+        // A ban says more than the end of a link, which may have come later.
+        let is_ban = |one: &&StoredEntry| matches!(one.entry.content.body, Body::Ban { .. });
+        let mut grounds = Vec::from_iter(all.iter().filter(is_ground).max_by_key(is_ban));
         while let Some(under) = grounds.last().and_then(|one| one.entry.content.under)
             && let Some(appointment) = all.iter().find(|one| one.entry.id == under)
         {

@@ -110,9 +110,10 @@ impl World {
         for (at, host) in members.enumerate() {
             if !wait_for(60, || is_served(host)) {
                 let violation = format!(
-                    "member {at} reads only {:?}: {}",
+                    "member {at} reads only {:?}: {}; a moderator has {}",
                     read(host, &id),
-                    view(host)
+                    view(host),
+                    view(self.moderator(2))
                 );
                 self.checks.outcome.violations.push(violation);
             }
