@@ -95,13 +95,21 @@ fn no_page_scrolls_sideways_with_long_names_at_320_pixels() {
 }
 
 #[test]
-fn every_form_acts_once_on_a_double_tap_and_after_a_lost_response() {
+fn every_form_acts_once_on_a_double_tap() {
     let [_mirror, ada, _bob] = club();
     let report = run(include_str!("../peers/twice.mjs"), &ada, json!({}));
-    assert!(
-        list(&report["doubled"]).len() >= 70 && list(&report["repeated"]).len() >= 50,
-        "{report:#}"
+    assert!(list(&report["doubled"]).len() >= 70, "{report:#}");
+}
+
+#[test]
+fn every_form_acts_once_after_a_lost_response() {
+    let [_mirror, ada, _bob] = club();
+    let report = run(
+        include_str!("../peers/twice.mjs"),
+        &ada,
+        json!({ "cut": true }),
     );
+    assert!(list(&report["repeated"]).len() >= 50, "{report:#}");
     for command in [&["community", "list"][..], &["chat", "list"]] {
         let all = ada.shell.json(command);
         assert_eq!(

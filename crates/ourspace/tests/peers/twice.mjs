@@ -1,4 +1,4 @@
-// Submits every form with a double tap, and then twice with its first response cut off. Prints the forms, and the faults.
+// Submits every form with a double tap, or with `job.cut` twice with its first response cut off. Prints the forms, and the faults.
 import { setTimeout as sleep } from "node:timers/promises";
 import { complaints, job, launch, open } from "./tests/peers/common.mjs";
 import { crawl, shape } from "./tests/peers/crawl.mjs";
@@ -58,7 +58,7 @@ async function reach([path, name]) {
 const nextPost = () => Promise.race([new Promise((resolve) => (onPost = resolve)), sleep(10_000, undefined, { ref: false })]);
 
 const doubled = [];
-for (const [label, form] of found) {
+for (const [label, form] of job.cut ? [] : found) {
   const tap = await reach(form);
   const first = nextPost();
   await tap(2);
@@ -82,7 +82,7 @@ async function cut(route) {
 }
 
 const repeated = [];
-for (const [label, form] of [...found].sort(([one], [other]) => LATE.test(one) - LATE.test(other))) {
+for (const [label, form] of [...(job.cut ? found : [])].sort(([one], [other]) => LATE.test(one) - LATE.test(other))) {
   const tap = !FINAL.test(label) && (await reach(form));
   if (!tap) continue;
   let post = nextPost();
