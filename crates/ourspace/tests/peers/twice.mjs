@@ -45,7 +45,9 @@ for await (const path of crawl(page, 2))
 
 let onPost;
 // A conversation saves its draft, and a timeline its position, without a form.
-const isForm = (request) => request.method() === "POST" && (request.isNavigationRequest() || "idempotency-key" in request.headers());
+const isDraft = (request) => /\/messages\/\w+\/settings$/.test(request.url()) && request.postData()?.startsWith("draft=");
+const isForm = (request) =>
+  request.method() === "POST" && !isDraft(request) && (request.isNavigationRequest() || "idempotency-key" in request.headers());
 const keyOf = (request) => request.headers()["idempotency-key"] ?? new URL(request.url()).searchParams.get("once");
 await page.route("**/*", (route) => (isForm(route.request()) ? onPost(route) : route.fallback()));
 
