@@ -1,8 +1,9 @@
-//! Prekeys, the entries and rosters of groups, and the extension of packets.
+//! Prekeys, the messages of groups, their operations and rosters of version 0.5, and the extension of packets.
 
 use ourspace_e2ee::{
     Key,
-    group::{Content, Entry, Held, MAX_MEMBERS, Roster, SignedOperation},
+    community::ChatMessage,
+    group::{Entry, MAX_MEMBERS, Roster, SignedOperation},
     message::Packet,
     prekey,
 };
@@ -15,11 +16,10 @@ pub fn decode(bytes: &[u8]) {
     assert!(Entry::verify(bytes).is_err() || prekey::verify(bytes).is_err());
     drop(prekey::open_pairs(bytes, ACCOUNT, ACCOUNT, &Key([1; 32])));
     assert!(!ourspace_media::may_have_location(bytes) || bytes.len() > 2);
-    if let Ok(content) = Content::parse(bytes, ACCOUNT) {
-        assert_eq!(
-            Content::parse(&serde_json::to_vec(&content).unwrap_or_default(), ACCOUNT),
-            Ok(content)
-        );
+    if let Ok(message) = serde_json::from_slice::<ChatMessage>(bytes)
+        && message.is_valid()
+    {
+        assert_eq!(message.header().event, message.text.is_empty());
     }
     if let Ok(operations) = serde_json::from_slice::<Vec<SignedOperation>>(bytes) {
         let roster = Roster::of(&operations);
@@ -32,20 +32,6 @@ pub fn decode(bytes: &[u8]) {
         );
     }
     if let Ok(packet) = serde_json::from_slice::<Packet>(bytes) {
-        let mut held = Held::default();
-        held.insert(ACCOUNT, u32::MAX);
-        for have in packet
-            .more
-            .groups
-            .iter()
-            .filter_map(|one| one.have.as_ref())
-        {
-            assert!(
-                held.missing_in(&have.held)
-                    .iter()
-                    .all(|(_, (first, last))| first <= last)
-            );
-        }
         assert_eq!(
             serde_json::from_slice(&serde_json::to_vec(&packet).unwrap_or_default()).ok(),
             Some(packet)

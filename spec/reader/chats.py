@@ -1,4 +1,4 @@
-"""Prekeys, chat pair keys, extensions, group entries and rosters (chapter 16).
+"""Prekeys, chat pair keys, extensions, links, and the groups of version 0.5 (chapter 16).
 
 chats.py FILE      judges the vectors in FILE (../vectors/chats.json)
 """
@@ -129,8 +129,8 @@ def parse_signal(value: Any) -> Any:
 
 
 def parse_body(value: Any) -> Any:
-    demand(isinstance(value, dict) and list(value) in (["message"], ["operation"]))
-    return fields({}, message=GROUP_MESSAGE, operation=OPERATION)(value)
+    demand(isinstance(value, dict) and list(value) == ["operation"])
+    return OPERATION(value["operation"])
 
 
 GROUP_ID, SECONDS, U32 = encoded(32), number(0, MAX_TIMER), number(0, 2**32 - 1)
@@ -147,13 +147,17 @@ MESSAGE = fields(
     {"id": ID, "from": ACCOUNT, "to": ACCOUNT, "date": TIME, "text": text(0, MAX_TEXT)}, file=FILE
 )
 STATE = fields({}, read=TIME, muted=pair(TIME, FLAG), timer=pair(TIME, SECONDS))
-HAVE = fields({"held": mapping(ACCOUNT, array(pair(U32, U32))), "until": TIME})
-UPDATE = fields({"group": GROUP_ID}, entries=array(encoded()), have=HAVE, partial=FLAG)
-REQUEST_TYPES = ("message", "invitation", "join", "answer", "rsvp")
+REQUEST_TYPES = ("message", "invitation", "answer", "rsvp")
+PASS = fields({"link": ACCOUNT, "signature": encoded(64)})
 REQUEST = tagged(
+    {"invitation": {"pass": PASS}},
     message={"message": MESSAGE, "complete": FLAG},
-    invitation={"group": GROUP_ID, "name": sources.string, "round": U32},
-    join={"group": GROUP_ID, "ticket": encoded(24)},
+    invitation={
+        "group": GROUP_ID,
+        "name": sources.string,
+        "salt": ID,
+        "holders": array(sources.string),
+    },
     answer={"ticket": encoded(24)},
     rsvp={
         "event": checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one)),
@@ -172,16 +176,12 @@ EXTENSION = fields(
     {},
     events=array(checked(MESSAGE, is_empty)),
     details=array(pair(ID, DETAILS)),
-    groups=array(UPDATE),
+    groups=array(fields({}, entries=array(encoded()))),
     conversations=array(pair(parse_peer, STATE)),
     read=array(pair(parse_peer, checked(array(ID), lambda ids: len(ids) <= 16))),
     prekey=encoded(),
     request=checked(REQUEST, lambda request: request["type"] in REQUEST_TYPES),
     calls=checked(array(parse_signal), lambda signals: len(signals) <= 8),
-)
-GROUP_MESSAGE = checked(
-    fields({"text": text(0, MAX_TEXT)}, file=FILE, details=DETAILS),
-    lambda message: is_empty(message) if "event" in message.get("details", {}) else message["text"],
 )
 MIRROR = checked(
     fields(
@@ -195,7 +195,6 @@ MIRROR = checked(
     has_own_addresses,
 )
 TERMS = {"key": ACCOUNT, "id": encoded(32), "expires": TIME}
-PASS = fields({"link": ACCOUNT, "signature": encoded(64)})
 OPTIONAL_KEYS: dict[str, dict[str, Parser]] = {
     "add": {"link": ACCOUNT},
     "join": {"pass": PASS},
@@ -219,8 +218,7 @@ OPERATION = tagged(
     claim={"term": U32, "keep": array(ID)},
     retire={"account": ACCOUNT, "round": U32, "proof": encoded()},
 )
-CONTEXT = fields({}, members=blob(400), after=ID, original=TIME, seen=array(ID))
-CONTENT = fields({"group": GROUP_ID, "seq": U32, "body": parse_body}, under=ID, context=CONTEXT)
+CONTENT = fields({"group": GROUP_ID, "body": parse_body}, under=ID)
 
 
 def body_of(given: Json, kind: bytes) -> bytes:
@@ -283,7 +281,7 @@ def read_extension(given: Json) -> Json:
 
 
 def check_proof(proof: bytes, account: str) -> None:
-    """Checks that `proof` is a claim about `account` which its own grant proves (6.4, 16.4)."""
+    """Checks that `proof` is a claim about `account` which its own grant proves (6.4, 16.5)."""
     reader = cbor_reader(proof)
     reader.array_of(2)
     succession, grant = reader.take(reader.head(2)), decode_grant(reader.take(reader.head(2)))
@@ -302,16 +300,18 @@ def check_pass(given: Json, group: str, author: bytes, round_: int) -> None:
     refuse("content", signer != given["link"])
 
 
-def read_entry(given: Json) -> Json:
-    """Verifies a group entry (16.4)."""
+def verify_operation(given: Json) -> Json:
+    """Verifies an operation of version 0.5 (16.8)."""
     body, label = body_of(given, GROUP_ENTRY), b"ourspace/group-entry/1"
     grant, data, date = read_signed(body, label, lambda data: demand(len(data) <= 17_000))
     content, author = parse_json(data, CONTENT), account_bytes(grant["account"])
-    operation = content["body"].get("operation", {})
-    if operation.get("type") == "create":
+    operation = content["body"]
+    if operation["type"] == "link":
+        operation.setdefault("approve", False)
+    elif operation["type"] == "create":
         group = hashlib.sha256(b"ourspace/group/1" + author + unbase64(operation["salt"])).digest()
         refuse("content", group != unbase64(content["group"]))
-    elif operation.get("type") == "retire":
+    elif operation["type"] == "retire":
         with failing_as("content"):
             check_proof(unbase64(operation["proof"]), operation["account"])
     elif "pass" in operation:
@@ -319,22 +319,28 @@ def read_entry(given: Json) -> Json:
     digest = hashlib.sha256(author + account_bytes(grant["device"]) + u64(date) + data).digest()
     return {
         "author": grant["account"],
-        "content": content,
         "date": date,
         "device": grant["device"],
         "id": base64.b64encode(digest[:16]).decode().rstrip("="),
+        "operation": operation,
+        "under": content.get("under"),
     }
 
 
+def read_entry(given: Json) -> Json:
+    entry = verify_operation(given)
+    del entry["under"]
+    return entry
+
+
 def read_operation(payload: str) -> Json:
-    """An operation's own keys together with those of its entry, and `under`."""
-    entry = read_entry({"bytes": payload})
-    content = entry.pop("content")
-    return {**content["body"]["operation"], **entry, "under": content.get("under")}
+    """An operation's own keys together with those of its entry."""
+    entry = verify_operation({"bytes": payload})
+    return {**entry.pop("operation"), **entry}
 
 
 def read_roster(given: Json) -> Json:
-    """The owner, name and members that a set of operations gives (16.5)."""
+    """The owner, name and members that a set of operations gives (16.8)."""
     state = read_link_roster(given)
     for member in state["members"]:
         del member["link"]
@@ -342,7 +348,7 @@ def read_roster(given: Json) -> Json:
 
 
 def read_link_roster(given: Json) -> Json:
-    """The same, with the description, the open links and the banned accounts (16.11)."""
+    """The same, with the description, the open links and the banned accounts."""
     return roster_of([read_operation(payload) for payload in given["entries"]])
 
 

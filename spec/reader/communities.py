@@ -27,6 +27,7 @@ from encryption import (
     account_bytes,
     array,
     encoded,
+    failing_as,
     fields,
     parse_json,
     refuse,
@@ -65,15 +66,21 @@ ITEM_ID = checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one))
 PEER = checked(sources.string, lambda peer: re.fullmatch(links.ID, peer))
 CHAT = fields({"name": parse_name, "link": lambda link: items.line(link, 1500)})
 WRAPPED, XWING_KEY = encoded(48), encoded(1216)
+# The ciphertext of a file of 4 GiB has a tag of 16 bytes for each 64 KiB (11.7).
+MAX_CIPHERTEXT = (4 << 30) + (1 << 20)
 BODY_KEYS = tagged(
     {
         "link": chats.OPTIONAL_KEYS["link"],
         "create": {"psk": ID, "no_history": FLAG},
+        "ban": {"ends": array(ID)},
+        "key": {"readers": checked(encoded(), lambda tags: len(unbase64(tags)) % 8 == 0)},
         "slots": {"xwing": FLAG},
+        "handover": {"salt": lambda salt: salt if salt is None else ID(salt)},
+        "sealed_message": {"file": pair(chats.CID, chats.number(0, MAX_CIPHERTEXT)), "event": FLAG},
         "sealed_item": {"files": at_most(104, chats.CID)},
         "member_key": {
             "withdrawn": FLAG,
-            "prekey": fields({"serial": chats.number(0, 2**64 - 1), "xwing": XWING_KEY}),
+            "prekey": fields({"serial": chats.number(0, 2**64 - 1), "xwing": XWING_KEY}, first=FLAG),
         },
     },
     create={"salt": ID},
@@ -116,6 +123,12 @@ BODY_KEYS = tagged(
         "written": TIME,
     },
     member_key={"key": encoded(32)},
+    add={"accounts": ACCOUNTS, "salt": ID},
+    handover={"account": ACCOUNT},
+    claim={},
+    retire={"account": ACCOUNT, "proof": encoded(), "keep": IDS},
+    timer={"seconds": chats.SECONDS},
+    sealed_message={"item": ITEM_ID},
 )
 BODY = checked(
     BODY_KEYS,
@@ -126,12 +139,12 @@ PARENT = pair(ID, lambda wrapped: wrapped if wrapped is None else WRAPPED(wrappe
 PRIVATE_KEYS = {
     "new_key": fields({"check": ID, "parents": at_most(64, PARENT)}),
     "access": fields({"key": encoded(32), "psk": WRAPPED, "after": at_most(64, ID)}),
-    "sealed": fields({"keys": checked(at_most(64, ID), len), "salt": ID, "data": encoded()}),
+    "sealed": fields({"keys": at_most(64, ID), "salt": ID, "data": encoded()}),
 }
 VALID_ON = {
-    "new_key": ("ban", "dismiss", "rotate"),
+    "new_key": ("ban", "dismiss", "rotate", "setting"),
     "access": ("link",),
-    "sealed": ("sealed_item", "setting", "member_key"),
+    "sealed": ("sealed_item", "sealed_message", "setting", "member_key"),
 }
 PLAINTEXT = fields({}, name=parse_name, avatar=parse_avatar, body=BODY)
 CONTENT = fields(
@@ -143,16 +156,31 @@ CONTENT = fields(
 )
 
 
+def founded_id(create: Json, author: bytes) -> str:
+    """The ID of the community or the group that a `create` founds (19.1, 19.10, 16.4)."""
+    psk = unbase64(create.get("psk", ""))
+    if create.get("no_history"):
+        refuse("content", bool(psk))
+        label = b"ourspace/group/2"
+    else:
+        label = b"ourspace/private-community/1" if psk else b"ourspace/community/1"
+    return base64_of(hashlib.sha256(label + author + unbase64(create["salt"]) + psk).digest())
+
+
 def verify(payload: str) -> Json:
     """The keys of an entry's body, with those of the entry (19.1)."""
     body, label = chats.body_of({"bytes": payload}, b"\x0c"), b"ourspace/community-entry/1"
     grant, data, date = chats.read_signed(body, label, lambda data: demand(len(data) <= 40_000))
     content, author = parse_json(data, CONTENT), account_bytes(grant["account"])
     if content["body"]["type"] == "create":
-        psk = unbase64(content["body"].get("psk", ""))
-        label = b"ourspace/private-community/1" if psk else b"ourspace/community/1"
-        founded = label + author + unbase64(content["body"]["salt"]) + psk
-        refuse("content", base64_of(hashlib.sha256(founded).digest()) != content["community"])
+        refuse("content", founded_id(content["body"], author) != content["community"])
+    if content["body"]["type"] == "retire":
+        with failing_as("content"):
+            chats.check_proof(unbase64(content["body"]["proof"]), content["body"]["account"])
+    # Only a plaintext has this type (16.6).
+    refuse("content", content["body"]["type"] == "message")
+    if "sealed" in content:
+        refuse("content", not content["sealed"]["keys"] and "new_key" not in content)
     if content["body"]["type"] == "holder":
         refuse("content", not chats.has_own_addresses(content["body"]))
     for key in VALID_ON.keys() & content.keys():
@@ -377,7 +405,8 @@ def state_of(given: Json) -> Community:
     entries = [one for one in distinct.values() if one["community"] == given["id"]]
     entries.sort(key=lambda one: (one["round"], unbase64(one["id"])))
     create = of_type(entries, "create")[0]
-    entries = [one for one in entries if community_keys.fits(one, is_private="psk" in create)]
+    is_private = "psk" in create or create.get("no_history", False)
+    entries = [one for one in entries if community_keys.fits(one, is_private=is_private)]
     return Community(create["author"], entries)
 
 

@@ -24,10 +24,16 @@ KEY_MATERIAL = ("key", "slots", "wraps")
 REMOVALS = ("ban", "dismiss", "revoke", "leave", "revoke_devices")
 ONLY_PRIVATE = ("rotate", "setting", "sealed_item", "member_key", "leave", "decline", *KEY_MATERIAL)
 NEED_KEYS = ("rotate", "link", "setting", "sealed_item")
+ONLY_GROUP = ("add", "handover", "claim", "retire", "timer", "sealed_message")
 
 
 def fits(entry: Json, *, is_private: bool) -> bool:
-    """Whether an entry has the form that its kind of community requires."""
+    """Whether an entry has the form that its kind of community requires.
+
+    The types of 16.4 never do, because this reader does not apply them.
+    """
+    if entry["type"] in ONLY_GROUP:
+        return False
     has_keys = any(entry[key] for key in ("new_key", "access", "sealed"))
     if not is_private:
         return not has_keys and entry["type"] not in ONLY_PRIVATE
@@ -87,7 +93,7 @@ class Graph:
     def __init__(self, entries: list[Json], counting: list[Json], settled: set[str]) -> None:
         self.counting = counting
         self.settled = settled
-        self.psk_check = of_type(entries, "create")[0]["psk"]
+        self.create = of_type(entries, "create")[0]
         self.keys = {one["id"]: key for one in entries if (key := key_of(one))}
         self.wraps = [
             (one["key"], other, wrapped)
@@ -121,11 +127,17 @@ class Graph:
     def heads(self, current: set[str]) -> set[str]:
         return current - self.named(id_ for one in current for id_ in self.keys[one]["after"])
 
+    def psk(self, link_secret: bytes) -> bytes:
+        """The pre-shared key that a link opens. A group's ID stands in for one."""
+        if self.create.get("no_history"):
+            return unbase64(self.create["community"])
+        links = of_type(self.counting, "link")
+        unwrapped = (unwrap(one["access"]["psk"], link_secret, b"") for one in links)
+        return next(key for key in unwrapped if key and has_check(key, self.create["psk"]))
+
     def learn(self, secrets: list[bytes]) -> dict[str, bytes]:
         """The keys that some secrets open. The first is a link's, and opens the pre-shared key."""
-        links = of_type(self.counting, "link")
-        unwrapped = (unwrap(one["access"]["psk"], secrets[0], b"") for one in links)
-        psk = next(key for key in unwrapped if key and has_check(key, self.psk_check))
+        psk = self.psk(secrets[0])
 
         def opened_by(secret: bytes) -> list[tuple[str, bytes | None]]:
             slots = of_type(self.counting, "slots")

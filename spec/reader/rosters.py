@@ -1,4 +1,4 @@
-"""A group's roster as a function of its operations (16.5), with its links (16.11)."""
+"""The roster of a group of version 0.5, as a function of its operations (16.8)."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -24,7 +24,7 @@ class Term(NamedTuple):
 
 
 class Authority:
-    """Who may change a group in the term after those in `ended` (16.5, steps 1 to 4)."""
+    """Who may change a group in the term after those in `ended` (16.8, steps 1 to 4)."""
 
     def __init__(self, owner: str, ended: list[Term], operations: list[Json]) -> None:
         self.owner, self.ended = owner, ended
@@ -82,7 +82,7 @@ class Authority:
 
 
 class Links:
-    """The open links with their users, and the banned accounts (16.11, steps 1 to 3)."""
+    """The open links with their users, and the banned accounts (16.8, "Links and passes", steps 1 to 3)."""
 
     def __init__(self, operations: list[Json], authority: Authority) -> None:
         authorized = list(filter(authority.authorizes, operations))
@@ -118,7 +118,7 @@ class Links:
 def members_of(
     create: Json, operations: list[Json], authority: Authority, links: Links
 ) -> list[Json]:
-    """The members, sorted by account (16.5, steps 4 to 7). Adds the passes to `links`."""
+    """The members, sorted by account (16.8, steps 4 to 7). Adds the passes to `links`."""
     decided: dict[str, Decision] = {create["author"]: ((0, False), create)}
 
     def decide(account: str, state: tuple[int, bool], operation: Json) -> None:
@@ -152,7 +152,7 @@ def members_of(
 
 
 def handovers_of(create: Json, operations: list[Json], authority: Authority) -> list[Json]:
-    """The operations that end the term of `authority` (16.5, "Terms")."""
+    """The operations that end the term of `authority` (16.8, "Terms")."""
     owner = authority.owner
     in_term = [one for one in operations if one.get("term") == len(authority.ended)]
     if transfers := [one for one in of_type(in_term, "transfer") if one["author"] == owner]:

@@ -5,7 +5,11 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{chat::DirectMessage, group::GroupId, invitation::Ticket};
+use crate::{
+    chat::{DirectMessage, MessageId},
+    group::{GroupId, Pass},
+    invitation::Ticket,
+};
 
 /// A first message or an invitation, for someone who does not read the sender's feed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,14 +20,17 @@ pub enum Request {
         message: DirectMessage,
         complete: bool,
     },
+    /// Names a group, the recipient's membership and some holders. To a member, it only offers the holders.
     Invitation {
         group: GroupId,
         name: String,
-        round: u32,
+        salt: MessageId,
+        holders: Vec<String>,
+        /// Shows that a sender who is not a member has one of the group's links.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pass: Option<Pass>,
     },
-    /// Asks the admin who issued a group's link for an invitation.
-    Join { group: GroupId, ticket: Ticket },
-    /// Says why a `join` request has not admitted its sender. Without a denial, it waits for approval.
+    /// Says why a link's ticket has not admitted its sender. Without a denial, it waits for approval.
     Answer {
         ticket: Ticket,
         denial: Option<Denial>,

@@ -5,14 +5,16 @@ use std::path::Path;
 use ourspace_e2ee::{
     Invalid, Key,
     chat::MessageId,
-    details::{Details, Event},
     device,
-    group::{Body, Content, Context, Entry, GroupId, Operation, Roster},
+    group::{Entry, GroupId, Operation, Roster},
     message::More,
     prekey,
 };
 use ourspace_protocol::{
+    cbor::Writer,
     grant::Grant,
+    hash::sha256,
+    seams::Signer,
     signature::Scheme,
     succession::{Succession, claim, successor_hash},
 };
@@ -164,112 +166,74 @@ fn signals(all: &mut Vec<Value>) {
     }
 }
 
-pub(crate) fn sign(by: &Person, seq: u32, under: Option<MessageId>, body: Body) -> Vec<u8> {
-    let content = Content {
-        context: None,
-        group: GroupId::new(person("ada").account, SALT),
-        seq,
-        under,
-        body,
-    };
-    content
-        .sign(NOW + u64::from(seq), (&by.grant, &by.device))
-        .unwrap()
+/// Signs some JSON as version 0.5 signed the entry of a group.
+pub(crate) fn sign_json(by: &Person, date: u64, json: &Value) -> Vec<u8> {
+    let json = json.to_string().into_bytes();
+    let grant = by.grant.to_bytes();
+    let signed = [
+        b"ourspace/group-entry/1".as_slice(),
+        &date.to_be_bytes(),
+        &json,
+        &grant,
+    ]
+    .concat();
+    let mut writer = Writer::new();
+    writer.raw(&[11]);
+    writer.array(4);
+    writer.bytes(&grant);
+    writer.bytes(&json);
+    writer.uint(date);
+    writer.bytes(&Signer::sign(&by.device, &sha256(&signed)).unwrap().0);
+    writer.finish()
+}
+
+pub(crate) fn sign(
+    by: &Person,
+    seq: u32,
+    under: Option<MessageId>,
+    operation: impl serde::Serialize,
+) -> Vec<u8> {
+    let group = GroupId::new(person("ada").account, SALT);
+    let mut json = json!({ "group": group, "seq": seq, "body": { "operation": operation } });
+    if under.is_some() {
+        json["under"] = json!(under);
+    }
+    sign_json(by, NOW + u64::from(seq), &json)
 }
 
 fn entries(all: &mut Vec<Value>) {
     let [ada, bea] = ["ada", "bea"].map(person);
-    let message = |text: &str, event| Body::Message {
-        text: text.to_owned(),
-        file: None,
-        details: Details {
-            event,
-            ..Details::default()
-        },
-    };
-    let create = Body::Operation(Operation::Create { salt: SALT });
-    let delete = Event::Delete { target: SALT };
+    let create = Operation::Create { salt: SALT };
     let forger = Person {
         grant: ada.grant.clone(),
         ..person("bea")
     };
-    for ((name, verdict), by, body) in [
-        (("creation", "valid"), &ada, create.clone()),
-        (("creation of another's group", "content"), &bea, create),
-        (("message", "valid"), &bea, message("Grüße!", None)),
+    let two_lines = Operation::Name {
+        name: "a\nb".to_owned(),
+    };
+    for (name, verdict, by, operation) in [
+        ("creation", "valid", &ada, &create),
+        ("creation of another's group", "content", &bea, &create),
         (
-            ("deletion", "valid"),
-            &bea,
-            message("", Some(delete.clone())),
-        ),
-        (
-            ("event with a text", "content"),
-            &bea,
-            message("x", Some(delete)),
-        ),
-        (("empty message", "content"), &bea, message("", None)),
-        (
-            ("message with another's grant", "signature"),
+            "creation with another's grant",
+            "signature",
             &forger,
-            message("x", None),
+            &create,
         ),
-        (
-            ("name of two lines", "content"),
-            &ada,
-            Body::Operation(Operation::Name {
-                name: "a\nb".to_owned(),
-            }),
-        ),
+        ("name of two lines", "content", &ada, &two_lines),
     ] {
-        all.push(entry(name, verdict, sign(by, 0, None, body)));
+        all.push(entry(name, verdict, sign(by, 0, None, operation)));
     }
 }
 
 pub(crate) fn entry(name: &str, verdict: &str, payload: Vec<u8>) -> Value {
-    let result = Entry::verify(&payload).map(|one| json!({ "id": one.id, "author": one.author, "device": one.device, "date": one.date, "content": one.content }));
+    let result = Entry::verify(&payload).map(|one| json!({ "id": one.signed.id, "author": one.signed.author, "device": one.device, "date": one.signed.date, "operation": one.signed.operation }));
     vector(
         name,
         verdict,
         &json!({ "kind": "entry", "bytes": Hex(payload) }),
         result,
     )
-}
-
-fn contexts(all: &mut Vec<Value>) {
-    let ada = person("ada");
-    for (name, verdict, members, original) in [
-        ("context with 50 members", "valid", 50, NOW),
-        ("context with 51 members", "content", 51, NOW),
-        ("context with an impossible date", "content", 1, 1 << 52),
-    ] {
-        let content = Content {
-            context: Some(Context {
-                members: (0..members).map(|round| (ada.account, round)).collect(),
-                after: Some(SALT),
-                original: Some(original),
-                seen: Vec::new(),
-            }),
-            group: GroupId::new(ada.account, SALT),
-            seq: 0,
-            under: None,
-            body: Body::Message {
-                text: String::new(),
-                file: None,
-                details: Details {
-                    event: Some(Event::Edit {
-                        target: SALT,
-                        text: "x".to_owned(),
-                    }),
-                    ..Details::default()
-                },
-            },
-        };
-        all.push(entry(
-            name,
-            verdict,
-            content.sign(NOW, (&ada.grant, &ada.device)).unwrap(),
-        ));
-    }
 }
 
 /// Retires an account whose grant commits to the key named "heir".
@@ -307,19 +271,15 @@ impl History<'_> {
         under: Option<MessageId>,
         operation: Operation,
     ) -> MessageId {
-        self.0.insert(
-            0,
-            sign(by, self.0.len() as u32, under, Body::Operation(operation)),
-        );
-        Entry::verify(&self.0[0]).unwrap().id
+        self.0
+            .insert(0, sign(by, self.0.len() as u32, under, operation));
+        Entry::verify(&self.0[0]).unwrap().signed.id
     }
 
     /// The roster, which must have these members. The owner comes first.
     pub(crate) fn roster(&self, name: &str, expected: &[&Person]) -> Roster {
         let roster = Roster::of(&Vec::from_iter(
-            self.0
-                .iter()
-                .filter_map(|one| Entry::verify(one).unwrap().operation()),
+            self.0.iter().map(|one| Entry::verify(one).unwrap().signed),
         ));
         assert!(
             roster.members.len() == expected.len()
@@ -456,7 +416,7 @@ fn owners(mut history: History<'_>) {
         history.1.push(entry(
             name,
             verdict,
-            sign(&dan, 0, None, Body::Operation(retirement("bea", successor))),
+            sign(&dan, 0, None, retirement("bea", successor)),
         ));
     }
 }
@@ -469,7 +429,7 @@ fn the_published_vectors_are_current() {
     signals(&mut all);
     entries(&mut all);
     rosters(History(Vec::new(), &mut all));
-    contexts(&mut all);
+
     owners(History(Vec::new(), &mut all));
     link_vectors::add(&mut all);
     let made = format!(

@@ -155,6 +155,7 @@ fn a_dismissed_and_banned_moderator_changes_nothing_for_others_whatever_they_sig
             keep: keep.clone(),
         });
         for body in dismissals.chain([Body::Ban {
+            ends: Vec::new(),
             account,
             keep: Vec::new(),
         }]) {

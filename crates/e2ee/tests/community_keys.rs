@@ -164,7 +164,7 @@ fn nobody_writes_with_the_key_of_someone_who_has_left_whatever_it_claims() {
     eve.write(stage, Body::Leave {});
     let key = stage.rng.key();
     let roster = eve.roster(stage);
-    let id = eve.write(stage, eve.graph(stage).new_key(&key, &roster).unwrap());
+    let id = eve.write(stage, eve.graph(stage).new_key(&key, &roster, &[]).unwrap());
     let all = [&ada, &eve].map(|one| Recipient::of(&one.secrets[0].key, false).unwrap());
     for body in share(id, &key, &PSK, &all, &mut stage.rng) {
         eve.write(stage, body);
@@ -185,7 +185,7 @@ fn the_maker_of_a_current_key_is_listed_even_without_a_member_key() {
     eve.write(
         stage,
         eve.graph(stage)
-            .new_key(&Key([1; 32]), &eve.roster(stage))
+            .new_key(&Key([1; 32]), &eve.roster(stage), &[])
             .unwrap(),
     );
     ada.receive(stage, &stage.all);
@@ -271,6 +271,7 @@ fn slots_are_x_wing_up_to_250_devices() {
         let prekey = Some(Prekey {
             serial: 0,
             xwing: XWingKey(vec![0; 1_216]),
+            first: true,
         });
         let mut entry = last(&stage, |body| matches!(body, Body::MemberKey { .. }));
         entry.author = Account([number; 20]);
@@ -354,6 +355,7 @@ fn a_ban_that_erases_drops_the_members_keys_unless_a_later_one_needs_them() {
     ada.write(
         stage,
         Body::Ban {
+            ends: Vec::new(),
             account: stage.cast.accounts[2],
             keep: Vec::new(),
         },

@@ -111,7 +111,7 @@ fn only_some_types_have_keys_and_each_names_at_most_64() {
     assert_limit(64, |count| is_entry(&link, access(count)));
     assert!(!is_entry(&setting, sealed(0)));
     assert!(!is_entry(&rotate, sealed(1)));
-    assert!(!is_entry(&setting, new_key(1)));
+    assert!(is_entry(&setting, new_key(0)) && !is_entry(&link, new_key(0)));
     assert!(!is_entry(&setting, access(1)));
     assert_limit(10, |count| {
         is_entry(&rotate, json!({ "hints": list(count, base64(8)) }))

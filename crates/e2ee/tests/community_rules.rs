@@ -87,6 +87,7 @@ impl Log {
 
     pub(crate) fn ban(&self, person: usize) -> Body {
         Body::Ban {
+            ends: Vec::new(),
             account: self.account(person),
             keep: Vec::new(),
         }

@@ -287,6 +287,7 @@ fn succession(cast: &Cast) -> Value {
     story.decide(
         dan,
         Body::Ban {
+            ends: Vec::new(),
             account: cast.accounts[1],
             keep: Vec::new(),
         },
@@ -320,6 +321,7 @@ fn membership(cast: &Cast) -> Value {
     story.decide(
         FIRST,
         Body::Ban {
+            ends: Vec::new(),
             account,
             keep: vec![kept],
         },

@@ -5,7 +5,7 @@ use ourspace_e2ee::{
     chat::MessageId,
     community::{
         Body, Community, Content, Entry, FOUNDER, KeyGraph, KeyId, Keyring, Plan, Prekey,
-        Recipient, Secret, Verdict, check_value, member_tag, public_key, share,
+        Recipient, Secret, Verdict, check_value, group_psk, member_tag, public_key, share,
     },
     post::FileKeys,
 };
@@ -40,8 +40,11 @@ pub(crate) struct Stage {
 
 impl Stage {
     pub(crate) fn new(seed: u64, has_history: bool) -> Self {
-        let mut cast = Cast::new(Some(check_value(&PSK)));
-        cast.no_history = !has_history;
+        let cast = if has_history {
+            Cast::new(Some(check_value(&PSK)))
+        } else {
+            Cast::of_group()
+        };
         let mut key = [1; 32];
         key[..8].copy_from_slice(&seed.to_be_bytes());
         Self {
@@ -54,10 +57,18 @@ impl Stage {
         }
     }
 
+    pub(crate) fn psk(&self) -> Key {
+        if self.cast.no_history {
+            group_psk(self.cast.id)
+        } else {
+            PSK
+        }
+    }
+
     /// The texts that some secrets and keys decrypt, given every entry.
     pub(crate) fn decrypt(&self, mut keyring: Keyring, secrets: &[Secret]) -> Vec<String> {
         let state = Community::of(self.cast.id, &self.all).unwrap();
-        keyring.learn(state.keys.as_ref().unwrap(), &PSK, secrets);
+        keyring.learn(state.keys.as_ref().unwrap(), &self.psk(), secrets);
         texts(&keyring, &self.all)
     }
 }
@@ -181,8 +192,11 @@ impl Device {
     }
 
     pub(crate) fn learn(&mut self, stage: &Stage, more: &[Secret]) {
-        self.keyring
-            .learn(&self.graph(stage), &PSK, &[&self.secrets, more].concat());
+        self.keyring.learn(
+            &self.graph(stage),
+            &stage.psk(),
+            &[&self.secrets, more].concat(),
+        );
     }
 
     /// Publishes a new member key, which without history is its next prekey.
@@ -191,9 +205,11 @@ impl Device {
         self.serial += 1;
         let serial = stage.cast.no_history.then_some(self.serial);
         let public = Recipient::of(&key, serial.is_some()).unwrap();
-        let prekey = serial
-            .zip(public.xwing)
-            .map(|(serial, xwing)| Prekey { serial, xwing });
+        let prekey = serial.zip(public.xwing).map(|(serial, xwing)| Prekey {
+            serial,
+            xwing,
+            first: self.secrets.is_empty(),
+        });
         self.secrets.push(Secret { key, serial });
         self.write(
             stage,
@@ -215,7 +231,7 @@ impl Device {
     }
 
     fn give(&mut self, stage: &mut Stage, id: KeyId, key: &Key, recipients: &[Recipient]) {
-        for mut body in share(id, key, &PSK, recipients, &mut stage.rng) {
+        for mut body in share(id, key, &stage.psk(), recipients, &mut stage.rng) {
             let own = public_key(&self.secrets.last().unwrap().key).tag();
             if let Body::Slots { slots, xwing, .. } = &mut body
                 && let Some(slot) = slots
@@ -231,6 +247,14 @@ impl Device {
 
     /// The key to write with, as a node gets it.
     pub(crate) fn key(&mut self, stage: &mut Stage) -> KeyId {
+        for (id, recipients) in self.keyring.owed(&self.graph(stage), &self.roster(stage)) {
+            self.give(
+                stage,
+                id,
+                &self.keyring.get(id).unwrap().clone(),
+                &recipients,
+            );
+        }
         for _ in 0..8 {
             match self.plan(stage) {
                 Plan::Use(id) => {
@@ -250,7 +274,7 @@ impl Device {
                     let id = self.write(
                         stage,
                         self.graph(stage)
-                            .new_key(&key, &self.roster(stage))
+                            .new_key(&key, &self.roster(stage), &recipients)
                             .unwrap(),
                     );
                     self.give(stage, id, &key, &recipients);
@@ -267,7 +291,7 @@ impl Device {
         let author = stage.cast.accounts[self.person];
         let sealed = self
             .keyring
-            .seal(key, author, content, &FileKeys::new(), &mut stage.rng);
+            .seal(&[key], author, content, &FileKeys::new(), &mut stage.rng);
         let entry = self.sign(stage, sealed.unwrap());
         self.log.push(entry);
     }
@@ -290,7 +314,7 @@ impl Device {
     /// Authorizes a link, which with history gets a slot.
     pub(crate) fn make_link(&mut self, stage: &mut Stage, link: usize) {
         let id = self.key(stage);
-        let access = KeyGraph::access(&link_secret(link).key, &PSK, id).unwrap();
+        let access = KeyGraph::access(&link_secret(link).key, &stage.psk(), id).unwrap();
         let recipient = Recipient {
             key: access.key,
             xwing: None,
@@ -337,6 +361,7 @@ impl Device {
         self.write(
             stage,
             Body::Ban {
+                ends: Vec::new(),
                 account,
                 keep: keep.map(|one| one.id).chain([FOUNDER]).collect(),
             },

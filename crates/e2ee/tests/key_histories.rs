@@ -32,6 +32,7 @@ struct Seat {
     since: Vec<usize>,
     /// Whether it has lost or erased a secret.
     has_forgotten: bool,
+    was_restored: bool,
 }
 
 /// What the histories have exercised.
@@ -76,7 +77,7 @@ impl World {
             ever: founder.secrets.clone(),
             since: vec![0],
             device: founder,
-            has_forgotten: false,
+            ..Seat::default()
         };
         Self {
             stage,
@@ -210,6 +211,7 @@ impl World {
         seat.device.secrets.clear();
         seat.device.serial += 1;
         seat.has_forgotten = true;
+        seat.was_restored = true;
         if self.stage.cast.no_history {
             seat.device.keyring = Keyring::default();
         }
@@ -353,34 +355,38 @@ impl World {
                 tally.kept_from_removed += 1;
             }
         }
-        for seat in self
-            .seats
-            .iter()
-            .filter(|seat| self.stage.cast.no_history && !seat.ever.is_empty())
-        {
-            let oldest = seat.since[seat.ever.len() - seat.device.secrets.len()];
+    }
+
+    /// A new or restored device gets the keys that were made for its account, but never one that it has erased.
+    fn check_old_messages(&self, tally: &mut Tally) {
+        for (at, seat) in self.seats.iter().enumerate() {
+            let devices = &self.seats[at & !1..][..2];
+            let joins = devices.iter().filter_map(|one| one.since.first());
+            let Some(&joined) = joins.min().filter(|_| !seat.ever.is_empty()) else {
+                continue;
+            };
             let all = [&seat.ever[..], &[link_secret(seat.device.link)]].concat();
-            for (keyring, secrets, before, count) in [
-                (
-                    Keyring::default(),
-                    &all,
-                    seat.since[0],
-                    &mut tally.kept_from_newcomers,
-                ),
-                (
-                    seat.device.keyring.clone(),
-                    &seat.device.secrets,
-                    oldest,
-                    &mut tally.kept_from_thieves,
-                ),
-            ] {
-                let read = self.stage.decrypt(keyring, secrets);
+            let read = self.stage.decrypt(Keyring::default(), &all);
+            for message in &self.messages[..joined] {
                 assert!(
-                    self.messages[..before]
-                        .iter()
-                        .all(|one| !read.contains(&one.text))
+                    !read.contains(&message.text),
+                    "newcomer {at} read {}",
+                    message.text
                 );
-                *count += before;
+                tally.kept_from_newcomers += 1;
+            }
+            let oldest = seat.since[seat.ever.len() - seat.device.secrets.len()];
+            let read = self
+                .stage
+                .decrypt(seat.device.keyring.clone(), &seat.device.secrets);
+            let erased = self.messages[..oldest].iter();
+            for message in erased.filter(|one| !seat.was_restored && one.recipients.contains(&at)) {
+                assert!(
+                    !read.contains(&message.text),
+                    "the thief of {at} read {}",
+                    message.text
+                );
+                tally.kept_from_thieves += 1;
             }
         }
     }
@@ -395,6 +401,9 @@ fn play(seeds: std::ops::Range<u64>, has_history: bool) -> Tally {
         (0..STEPS).for_each(|_| world.step(&mut tally));
         world.check_convergence(&mut tally);
         world.check_secrecy(&mut tally);
+        if !has_history {
+            world.check_old_messages(&mut tally);
+        }
     }
     println!("{tally:?}");
     assert!(
@@ -414,7 +423,7 @@ fn with_history_members_read_everything_and_removed_ones_nothing_new() {
 #[test]
 fn without_history_neither_a_newcomer_nor_an_erased_key_reads_anything_old() {
     let tally = play(0..12, false);
-    assert!(tally.kept_from_newcomers > 50 && tally.kept_from_thieves > tally.kept_from_newcomers);
+    assert!(tally.kept_from_newcomers > 50 && tally.kept_from_thieves > 50);
 }
 
 mod slow {

@@ -1,10 +1,12 @@
 //! Each limit of the specification admits its last value and refuses the next.
 
 use ourspace_e2ee::{
-    Invalid, Key, chat, contact,
+    Invalid, Key, chat,
+    community::ChatMessage,
+    contact,
     device::{self, DeviceKey},
     envelope,
-    group::{Content, Entry, GroupId, LinkTerms},
+    group::{Entry, GroupId, LinkTerms},
     message::Message,
     pair, post, prekey, share, vault,
 };
@@ -12,7 +14,10 @@ use ourspace_protocol::{account::Account, feed::model::Item, time::MAX_MILLIS};
 use ourspace_testkit::signing::{NOW, TestKey};
 use serde_json::{Value, json};
 
-use crate::samples::{ACCOUNT, ID, MESSAGE, audience_key, person, plain, reply, rng};
+use crate::{
+    chat_vectors::{sign, sign_json},
+    samples::{ACCOUNT, ID, MESSAGE, audience_key, person, plain, reply, rng},
+};
 
 pub(crate) const CID: &str = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
 const FOUR_WEEKS: u64 = 2_419_200;
@@ -122,13 +127,8 @@ fn limits_of_details() {
     });
 }
 
-fn content(body: &Value, context: &Value) -> Result<Content, Invalid> {
-    let json = json!({ "group": GroupId::default(), "seq": 0, "body": body, "context": context });
-    Content::parse(json.to_string().as_bytes(), ACCOUNT)
-}
-
 fn is_operation(operation: &Value) -> bool {
-    content(&json!({ "operation": operation }), &Value::Null).is_ok()
+    Entry::verify(&sign(&person("ada"), 0, None, operation)).is_ok()
 }
 
 #[test]
@@ -153,7 +153,13 @@ fn limits_of_a_group_operation() {
 
 #[test]
 fn limits_of_a_group_message() {
-    let message = |message: Value| content(&json!({ "message": message }), &Value::Null).is_ok();
+    let message = |mut message: Value| {
+        message["id"] = json!(MESSAGE);
+        message["date"] = json!(NOW);
+        serde_json::from_value::<ChatMessage>(message)
+            .unwrap()
+            .is_valid()
+    };
     assert_limit(8_000, |bytes| message(json!({ "text": text(bytes) })));
     assert_limit(4_294_967_296, |size| {
         message(json!({ "text": "a", "file": shared_file(size) }))
@@ -165,23 +171,14 @@ fn limits_of_a_group_message() {
         json!({ "text": "", "details": event, "file": shared_file(1) })
     ));
     assert!(!message(json!({ "text": "a", "details": { "timer": 0 } })));
-    let body = json!({ "message": { "text": "a" } });
-    let context = |context: Value| content(&body, &context).is_ok();
-    assert_limit(400, |bytes| context(json!({ "members": base64(bytes) })));
-    assert_limit(MAX_MILLIS, |time| context(json!({ "original": time })));
 }
 
 #[test]
-fn an_entry_has_at_most_17_000_bytes_of_json() {
-    let ada = person("ada");
-    let with_quotes = |quotes: usize, letters: usize| {
-        let text = "\u{1}".repeat(quotes) + &"a".repeat(letters);
-        content(&json!({ "message": { "text": text } }), &Value::Null).unwrap()
-    };
-    let base = serde_json::to_vec(&with_quotes(2_000, 0)).unwrap().len();
+fn an_operation_has_at_most_17_000_bytes_of_json() {
+    let padded = |padding: u64| json!({ "group": GroupId::default(), "body": { "operation": { "type": text(padding) } } });
+    let base = padded(0).to_string().len() as u64;
     assert_limit(17_000, |bytes| {
-        let content = with_quotes(2_000, bytes as usize - base);
-        Entry::verify(&content.sign(NOW, (&ada.grant, &ada.device)).unwrap()).is_ok()
+        Entry::verify(&sign_json(&person("ada"), NOW, &padded(bytes - base))).is_ok()
     });
 }
 

@@ -2,7 +2,7 @@
 
 use ourspace_e2ee::{
     Invalid, Key,
-    group::{Body, GroupId, LinkMirror, LinkTerms, Operation, Pass},
+    group::{GroupId, LinkMirror, LinkTerms, Operation, Pass},
     invitation::{Invitation, Ticket},
     link_keys::{self, ShortLink},
 };
@@ -178,7 +178,7 @@ fn operations(all: &mut Vec<Value>) {
         ("description of 2,000 bytes", "valid", description(2_000)),
         ("description of 2,001 bytes", "content", description(2_001)),
     ] {
-        let payload = sign(&bea, 0, None, Body::Operation(operation));
+        let payload = sign(&bea, 0, None, operation);
         all.push(entry(name, verdict, payload));
     }
 }

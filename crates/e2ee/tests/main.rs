@@ -12,6 +12,7 @@ mod contact_vectors;
 mod devices;
 mod encryption_vectors;
 mod formats;
+mod groups;
 mod judge;
 mod key_histories;
 mod limits;

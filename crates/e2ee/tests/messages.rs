@@ -7,7 +7,7 @@ use ourspace_e2ee::{
     contact::{Hasher, Topic},
     details::{Details, Event, Waveform},
     envelope,
-    group::{Body, Operation, Payload},
+    group::Payload,
     invitation::Ticket,
     link_keys::ShortSecret,
     message::{AudienceId, Group, Membership, Message, Packet, Preference, Status},
@@ -229,10 +229,9 @@ fn debug_output_names_the_type_and_hides_the_content() {
     );
     let shares = share::split((ACCOUNT, &[0; 32]), &[1; 32], (2, 2), &mut rng()).unwrap();
     assert_eq!(format!("{:?}", shares[0]), format!("Share({ACCOUNT})"));
-    let hidden: [(&dyn std::fmt::Debug, _); 8] = [
+    let hidden: [(&dyn std::fmt::Debug, _); 7] = [
         (&Sdp("secret".to_owned()), "Sdp"),
         (&Event::Unknown, "Event"),
-        (&Body::Operation(Operation::Unknown), "Body"),
         (&Payload(vec![1]), "Payload"),
         (&Ticket::new(&[1; 32], 0, [2; 6]), "Ticket"),
         (&ShortSecret([1; 16]), "ShortSecret"),

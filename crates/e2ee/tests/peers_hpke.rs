@@ -57,7 +57,7 @@ fn the_python_reader_agrees_with_every_vector() {
 #[test]
 fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
     let report = python(&["reader/chats.py", "vectors/chats.json"]);
-    assert_eq!(report.trim(), "63 vectors agree");
+    assert_eq!(report.trim(), "56 vectors agree");
 }
 
 #[test]

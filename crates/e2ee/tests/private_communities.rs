@@ -36,7 +36,7 @@ fn gives(
     own: &[Secret],
     expected: &[&str],
 ) -> Value {
-    let id = cast().id;
+    let id = Entry::verify(&payloads[0]).unwrap().content.community;
     let secrets = [&[link_secret(link)], own].concat();
     let entries = Vec::from_iter(payloads.iter().map(|one| Entry::verify(one).unwrap()));
     let graph = Community::of(id, &entries).unwrap().keys.unwrap();
@@ -231,6 +231,7 @@ pub(crate) fn vectors() -> Vec<Value> {
         cast.draft(
             0,
             Body::Key {
+                readers: Vec::new(),
                 check: SALT,
                 public,
                 after: vec![SALT],
@@ -323,6 +324,7 @@ fn make_private(draft: &mut Draft, log: &[Entry], access: &LinkAccess, random: &
     content.body = match content.body.clone() {
         Body::Name { .. } | Body::Approve { .. } | Body::Posting { .. } | Body::Delete { .. } => {
             Body::Key {
+                readers: Vec::new(),
                 check: SALT,
                 public: Recipient {
                     key: public,

@@ -2,11 +2,11 @@
 
 use ourspace_e2ee::{
     chat::MessageId,
-    group::{Audience, Held, Link, LinkTerms, Operation, Pass, Roster, SignedOperation},
+    group::{Link, LinkTerms, Operation, Roster, SignedOperation},
 };
 
 use crate::{
-    rosters::{account, push},
+    rosters::{Signing, account, push},
     samples::MESSAGE,
 };
 
@@ -75,39 +75,12 @@ fn claim() -> Operation {
 }
 
 #[test]
-fn a_setting_names_the_operation_that_gave_it() {
+fn an_empty_picture_removes_the_earlier_one() {
     let mut log = Log::new();
-    let text = "Choir".to_owned();
-    for operation in [
-        Operation::Name { name: text.clone() },
-        Operation::Picture { webp: vec![1] },
-        Operation::Timer { seconds: 1 },
-        Operation::Description { text },
-    ] {
-        assert_eq!(log.roster().setting(&operation), None);
-        let id = log.sign(0, operation.clone());
-        assert_eq!(log.roster().setting(&operation), Some(id));
-    }
-    assert!(log.roster().picture.unwrap().1);
+    let id = log.sign(0, Operation::Picture { webp: vec![1] });
+    assert_eq!(log.roster().picture, Some((id, true)));
     log.sign(0, Operation::Picture { webp: Vec::new() });
     assert!(!log.roster().picture.unwrap().1);
-}
-
-#[test]
-fn the_audience_has_each_member_in_their_current_round() {
-    let mut log = Log::new();
-    log.sign(0, remove(1, 0));
-    log.sign(0, remove(2, 0));
-    log.sign(0, add(2, 1));
-    let audience = log.roster().audience();
-    assert!(!audience.is_empty() && Audience::default().is_empty());
-    let has = [(1, 0), (2, 0), (2, 1), (3, 0)]
-        .map(|(number, round)| audience.contains(account(number), round));
-    assert_eq!(has, [false, false, true, true]);
-    assert_eq!(
-        Audience::from_iter([(account(9), 258)]).0,
-        [9, 9, 9, 9, 9, 9, 9, 2]
-    );
 }
 
 #[test]
@@ -136,7 +109,8 @@ fn a_claim_counts_only_once_the_owner_has_left() {
     assert!(roster.is_claimed && !roster.is_ownerless());
     assert_eq!((roster.owner, roster.term()), (Some(account(1)), 1));
     assert_eq!(
-        [0, 1, 2].map(|number| roster.has_owned(account(number))),
+        [0, 1, 2].map(|number| roster.owner == Some(account(number))
+            || roster.former_owners.contains(&account(number))),
         [true, true, false]
     );
     log.sign(1, remove(1, 0));
@@ -156,16 +130,6 @@ fn the_earlier_of_two_transfers_wins_and_the_other_is_a_rival() {
     );
     assert!(!roster.is_claimed && roster.handovers.contains(&handover));
     assert_eq!(roster.former_owners, [account(0)]);
-}
-
-#[test]
-fn a_dismissal_keeps_what_the_admin_has_decided() {
-    let mut log = Log::new();
-    let appointment = log.appoint(1);
-    log.appoint(2);
-    let keep = vec![log.sign(1, add(4, 0)), log.sign(1, remove(3, 0))];
-    let dismissals = log.roster().dismissals(account(1));
-    assert_eq!(dismissals, [Operation::Dismiss { appointment, keep }]);
 }
 
 #[test]
@@ -206,21 +170,6 @@ fn the_creator_and_all_who_were_added_stay_known() {
 }
 
 #[test]
-fn operations_say_whom_they_add_or_remove() {
-    let pass = Some(Pass {
-        link: account(9),
-        signature: [0; 64],
-    });
-    let by_link = Operation::Join { round: 0, pass };
-    assert_eq!(by_link.pass(), pass);
-    let all = [add(1, 0), by_link, join(0), remove(1, 0)];
-    assert_eq!(
-        all.map(|one| one.adds_members()),
-        [true, true, false, false]
-    );
-}
-
-#[test]
 fn a_link_admits_as_many_as_its_uses_and_those_again() {
     let link = |uses, approve| Link {
         by: account(0),
@@ -248,21 +197,4 @@ fn a_link_admits_as_many_as_its_uses_and_those_again() {
             (has_room, admits)
         );
     }
-}
-
-#[test]
-fn a_have_lists_200_devices_and_450_ranges() {
-    let mut held = Held::default();
-    (0..=200).for_each(|device| held.insert(account(device), 0));
-    held.insert(account(0), 1);
-    assert_eq!(
-        [0, 199, 200].map(|device| held.next(account(device))),
-        [2, 1, 0]
-    );
-    let mut held = Held::default();
-    (0..450).for_each(|number| held.insert(account(0), 2 * number));
-    assert!(!held.contains(account(0), 1));
-    held.insert(account(1), 0);
-    assert!(held.contains(account(0), 0) && held.contains(account(0), 1));
-    assert!(!held.contains(account(0), 3));
 }

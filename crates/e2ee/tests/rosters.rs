@@ -1,10 +1,8 @@
 //! Seeded property tests of rosters and of the ranges that devices exchange.
 
-use std::collections::BTreeSet;
-
 use ourspace_e2ee::{
     chat::MessageId,
-    group::{Held, LinkTerms, MAX_MEMBERS, Operation, Pass, Roster, SignedOperation},
+    group::{LinkTerms, Operation, Pass, Roster, SignedOperation},
 };
 use ourspace_protocol::account::Account;
 use ourspace_testkit::random::Random;
@@ -148,26 +146,6 @@ fn a_dismissed_admin_cannot_backdate_anything() {
         tried += 1;
     }
     assert!(tried > 20);
-}
-
-#[test]
-fn the_gaps_cover_exactly_what_the_other_device_lacks() {
-    for seed in 0..100 {
-        let mut random = Random::new(seed);
-        let mut mine = Held::default();
-        let mut theirs = Held::default();
-        let mut lacking: BTreeSet<u32> = (0..40).collect();
-        mine.insert(account(1), 39);
-        for seq in (0..seed).map(|_| (random.number() % 50) as u32) {
-            theirs.insert(account(1), seq);
-            lacking.remove(&seq);
-        }
-        let gaps = mine
-            .missing_in(&theirs)
-            .into_iter()
-            .flat_map(|(_, (first, last))| first..=last);
-        assert_eq!(Vec::from_iter(gaps), Vec::from_iter(lacking), "seed {seed}");
-    }
 }
 
 #[test]
@@ -335,4 +313,51 @@ fn links_give_one_roster_and_a_backdated_pass_neither_evicts_nor_outlives_a_revo
         );
     }
     assert!(provisional > 30, "{provisional}");
+}
+
+const MAX_MEMBERS: usize = 50;
+
+/// What version 0.5 put into the operations that it signed.
+pub(crate) trait Signing {
+    fn appointment(&self, account: Account) -> Option<MessageId>;
+    fn dismissals(&self, admin: Account) -> Vec<Operation>;
+}
+
+impl Signing for Roster {
+    fn appointment(&self, account: Account) -> Option<MessageId> {
+        let theirs = self
+            .appointments
+            .iter()
+            .filter(|(_, admin)| **admin == account);
+        theirs
+            .map(|(id, _)| *id)
+            .min_by_key(|id| self.handovers.contains(id))
+    }
+
+    fn dismissals(&self, admin: Account) -> Vec<Operation> {
+        let decided = self
+            .members
+            .values()
+            .chain(self.former.values())
+            .filter(|one| one.by == admin);
+        let settings = [
+            self.name.as_ref().map(|one| one.0),
+            self.timer.map(|one| one.0),
+        ];
+        let keep = Vec::from_iter(
+            decided
+                .map(|one| one.operation)
+                .chain(settings.into_iter().flatten()),
+        );
+        let theirs = self
+            .appointments
+            .iter()
+            .filter(|(_, account)| **account == admin);
+        theirs
+            .map(|(id, _)| Operation::Dismiss {
+                appointment: *id,
+                keep: keep.clone(),
+            })
+            .collect()
+    }
 }

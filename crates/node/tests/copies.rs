@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use ourspace_node::{account::warnings, api::AccountProblem, messages::ChatChange};
+use ourspace_node::{account::warnings, api::AccountProblem};
 use ourspace_protocol::tox::Peer;
 use ourspace_testkit::signing::DAY;
 
 use crate::{
-    chat::{bring_back, create, settle},
+    chat::{bring_back, settle},
     friends_devices::can_open,
     peer::{records, root},
     user::{Clock, User, three_friends},
@@ -107,31 +107,9 @@ mod slow {
     }
 
     #[test]
-    fn a_copy_sends_nothing_to_a_removed_member_and_reuses_no_sequence_number() {
-        let [lost, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(User::named);
-        let id = create(&[&lost, &bea, &cy, &dan]);
-        let saved = lost.copy();
-        lost.change(id, ChatChange::Remove(cy.account()));
-        settle(&[&lost, &bea, &dan]);
-        let ada = bring_back(&saved, false, Arc::new(Clock));
-        ada.say(id, "secret");
-        ada.catch_up(&bea);
-        // An admin's copy waits for the user, who checks the members.
-        assert!(ada.held().list().unwrap().paused);
-        ada.held().resume().unwrap();
-        settle(&[&ada, &cy]);
-        assert_eq!(cy.reads(id), [""; 0]);
-        settle(&[&ada, &bea]);
-        // Dan has to ask Bea for it, by its number.
-        Clock::advance(8 * DAY);
-        settle(&[&bea, &dan]);
-        assert_eq!(dan.reads(id), ["secret"]);
-    }
-
-    #[test]
     fn two_copies_in_use_converge_and_say_so() {
         let [first, bea, _] = three_friends();
-        create(&[&first, &bea]);
+
         let second = bring_back(&first.copy(), false, Arc::new(Clock));
         Clock::advance(8 * DAY);
         for round in 0..5 {

@@ -81,7 +81,7 @@ struct World {
     backups: Vec<PathBuf>,
     /// Copies of the owner's current data directory.
     copies: Vec<tempfile::TempDir>,
-    chats: chats::Chats,
+
     /// The texts of the posts that were acknowledged, and whether each is public.
     posts: Vec<(String, bool)>,
     /// The encrypted posts, each with the friends and the lost devices that must not open it.
@@ -136,7 +136,7 @@ impl World {
         Self {
             random: Random::new(seed),
             copies: Vec::new(),
-            chats: chats::Chats::new(&owner, &friends),
+
             around,
             keys,
             owner,
@@ -247,12 +247,11 @@ impl World {
             devices::grant(&home, draft, Consent::Key(&self.keys[0])).unwrap();
         }
         self.owner.catch_up(&self.mirror);
-        self.chat();
         self.settle();
         self.confirm();
     }
 
-    /// Lets group messages go, and confirms the real friends. The others stay as the restore has left them.
+    /// Confirms the real friends. The others stay as the restore has left them.
     fn confirm(&self) {
         self.owner.held().resume().unwrap();
         let real: Vec<Account> = self
@@ -290,8 +289,7 @@ impl World {
     fn step(&mut self, log: &mut Vec<&'static str>) {
         let steps = [
             "post", "post", "post", "public", "friend", "friend", "backup", "restore", "phrase",
-            "revoke", "revoke", "clock", "sync", "chat", "chat", "member", "timer", "copy",
-            "return", "image",
+            "revoke", "revoke", "clock", "sync", "copy", "return", "image",
         ];
         let step = *self.random.pick(&steps).unwrap();
         log.push(step);
@@ -301,9 +299,7 @@ impl World {
             "backup" => self.back_up(),
             "restore" | "phrase" => self.restore(step == "restore"),
             "revoke" => self.revoke(),
-            "chat" => self.chat(),
-            "member" => self.toggle_member(),
-            "timer" => self.toggle_timer(),
+
             "copy" => self.copy(),
             "return" | "image" => self.bring_back(step == "image"),
             "clock" => {
@@ -382,7 +378,6 @@ impl World {
             ));
             friends.push(friend);
         }
-        self.chats.pass_to(&heir, &friends);
     }
 }
 
@@ -459,7 +454,7 @@ mod slow {
         world.copy();
         world.revoke();
         world.toggle_friend();
-        world.toggle_member();
+
         world.post(false);
         world.bring_back(false);
         world.check();

@@ -28,16 +28,15 @@ mod wal;
 
 pub use blobs::{incoming::Incoming, kept::KeptFile, partial::PartialFile, stage::Stage};
 pub use change_log::{BackupChain, Unsaved, increment::Increment};
-pub use db::writer::ChangeScope;
 pub use db::{
     holdings::{Info, Kept},
     reader::{Aside, Counts, Reader},
-    writer::Writer,
+    writer::{ChangeScope, Writer},
 };
 pub use error::StoreError;
-pub use feeds::late_versions::LateVersion;
-pub use feeds::lost_versions::{LostVersion, MissingEntry};
 pub use feeds::{
+    late_versions::LateVersion,
+    lost_versions::{LostVersion, MissingEntry},
     media::Media,
     mirror::{Tree, TreeState},
     records::Outgoing,
@@ -49,25 +48,23 @@ use ourspace_sqlite as _;
 pub use private::{
     Private,
     address_book::{BookEntry, OwnIdentifier},
-    contact_topics::{ContactClaim, ContactProgress, ContactTopic, Withdrawal},
-    contacts::{Contact, ContactState, GROUP_SETTINGS},
-    files::PrivateFile,
-    items::{PrivateItem, Relay},
-    keys::{Recipient, SendingKey},
-    message_body::{CallOutcome, CallRecord, FileState, MessageBody, MessageFile},
-    messages::{Delivery, Pending, StoredMessage},
-    notices::PrivateNotice,
-};
-pub use private::{
-    chats::{EntryRow, QueuedEntry},
+    chats::OLD_GROUPS,
     communities::CommunityRow,
     community_entries::{EntryKind, Selection, StoredEntry},
+    contact_topics::{ContactClaim, ContactProgress, ContactTopic, Withdrawal},
+    contacts::{Contact, ContactState},
     documents::Document,
     events::EventAnswer,
+    files::PrivateFile,
     foreign_accounts::{ForeignFollow, ForeignPerson},
     foreign_copies::CopyRow,
     foreign_posts::ForeignPost,
+    items::{PrivateItem, Relay},
+    keys::{Recipient, SendingKey},
+    message_body::{CallOutcome, CallRecord, FileState, MessageBody, MessageFile},
     message_details::MessageDetails,
+    messages::{Delivery, Pending, StoredMessage},
+    notices::PrivateNotice,
     prekeys::Prekey,
 };
 pub use salvage::Salvage;
@@ -83,12 +80,12 @@ pub use social::{
     webfeed::WebFeed,
 };
 pub use store::Store;
-pub use tables::follow_modes::FollowModes;
-pub use tables::phrase::Searchable;
 pub use tables::{
     carriers::CarrierState,
     commitments::{Commitment, CommitmentOrigin},
     feed::Feed,
+    follow_modes::FollowModes,
     listing::{Branch, Place},
+    phrase::Searchable,
     search::{Found, Hit, Search, SearchCursor},
 };

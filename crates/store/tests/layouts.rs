@@ -44,7 +44,7 @@ fn schema_v1_is_migrated_to_the_current_version() {
     let home = old_home();
     assert_eq!(layout(home.path()), 1);
     let store = Store::open(home.path()).unwrap();
-    assert_eq!(layout(home.path()), 43);
+    assert_eq!(layout(home.path()), 44);
     let us = TestKey::named("alice").address();
     let reader = store.read().unwrap();
     assert_eq!(reader.integrity().unwrap(), [""; 0]);
@@ -88,7 +88,7 @@ fn named(reader: &ourspace_store::Reader<'_>, cid: &Cid) -> BTreeSet<String> {
 fn read_only_open_migrates_an_older_schema_first() {
     let home = old_home();
     let store = Store::open_reader(home.path()).unwrap();
-    assert_eq!(layout(home.path()), 43);
+    assert_eq!(layout(home.path()), 44);
     let us = TestKey::named("alice").address();
     assert_eq!(store.read().unwrap().counts(us).unwrap().posts, 149);
     // A locked data directory is reported as in use.

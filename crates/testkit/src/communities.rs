@@ -5,8 +5,8 @@
 use ourspace_e2ee::{
     chat::MessageId,
     community::{
-        Body, Community, Content, Entry, FOUNDER, Posting, Presence, community_id, member_tag,
-        private_community_id,
+        Body, Community, Content, Entry, FOUNDER, Posting, Presence, community_id, group_id,
+        member_tag, private_community_id,
     },
     group::{GroupId, LinkTerms, Pass},
 };
@@ -87,9 +87,20 @@ impl Cast {
     /// With the check value of a pre-shared key, the community is private.
     #[must_use]
     pub fn new(psk: Option<MessageId>) -> Self {
+        Self::with(psk, false)
+    }
+
+    /// The same people in a group.
+    #[must_use]
+    pub fn of_group() -> Self {
+        Self::with(None, true)
+    }
+
+    fn with(psk: Option<MessageId>, no_history: bool) -> Self {
         let accounts = Vec::from_iter((0..PEOPLE).map(|person| wallet(person).address()));
         let id = match psk {
             Some(psk) => private_community_id(accounts[0], SALT, psk),
+            None if no_history => group_id(accounts[0], SALT),
             None => community_id(accounts[0], SALT),
         };
         let pass = |account, link| Pass::new(&TestKey::named(link), id, account, 0).unwrap();
@@ -103,7 +114,7 @@ impl Cast {
                 .map(|account| ["a", "b", "c"].map(|link| pass(*account, link)))
                 .collect(),
             accounts,
-            no_history: false,
+            no_history,
             psk,
         }
     }
@@ -212,6 +223,7 @@ impl Cast {
                 accounts: vec![account],
             },
             9 => Body::Ban {
+                ends: Vec::new(),
                 account,
                 keep: some_of(account, random),
             },

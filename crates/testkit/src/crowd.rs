@@ -94,7 +94,7 @@ impl Crowd {
         if let Some((key, keyring)) = &self.keys {
             let author = member.grant.grant.account;
             content = keyring
-                .seal(*key, author, content, &FileKeys::new(), &mut self.rng)
+                .seal(&[*key], author, content, &FileKeys::new(), &mut self.rng)
                 .unwrap();
         }
         content.sign(date, &member.grant, &member.device).unwrap()

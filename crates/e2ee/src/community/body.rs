@@ -15,13 +15,18 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::keys::{
-    KeyId, MAX_WRAPS, Prekey, PublicKey, Recipient, SLOTS_BYTES, Wrapped, XWingKey, slot_bytes,
+use super::{
+    keys::{
+        KeyId, MAX_WRAPS, Prekey, PublicKey, ReaderTag, Recipient, SLOTS_BYTES, Wrapped, XWingKey,
+        slot_bytes,
+    },
+    message::{ChatMessage, MessageHeader},
 };
 use crate::{
     chat::MessageId,
+    details::MAX_TIMER,
     encoding,
-    group::{LinkTerms, MAX_NAME, MAX_PICTURE},
+    group::{LinkTerms, MAX_NAME, MAX_PICTURE, SignedOperation, proves_move},
     post::PostId,
 };
 
@@ -104,7 +109,7 @@ pub enum Body {
         /// In a private community: the check value of its pre-shared key.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         psk: Option<MessageId>,
-        /// In a private community: whether newcomers get no earlier keys, and devices erase theirs.
+        /// Whether it is a group, in which newcomers get no earlier keys, and devices erase theirs.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         no_history: bool,
     },
@@ -138,6 +143,9 @@ pub enum Body {
     Ban {
         account: Account,
         keep: Vec<MessageId>,
+        /// In a group: the salts of the memberships that it ends, which no `unban` brings back.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        ends: Vec<MessageId>,
     },
     Unban {
         account: Account,
@@ -211,6 +219,13 @@ pub enum Body {
         public: Recipient,
         /// The keys that it follows, and the removals that its maker has honored besides theirs.
         after: Vec<MessageId>,
+        /// In a group: the concatenated tags of the accounts that may get it, besides those of the keys that it follows.
+        #[serde(
+            default,
+            skip_serializing_if = "Vec::is_empty",
+            with = "encoding::base64"
+        )]
+        readers: Vec<u8>,
     },
     /// Encrypts earlier keys with a later one, so that a newcomer reads the history.
     Wraps {
@@ -239,6 +254,37 @@ pub enum Body {
         prekey: Option<Prekey>,
     },
 
+    // Only in a group.
+    /// Invites accounts. Each gets a membership with this salt.
+    Add {
+        accounts: Vec<Account>,
+        salt: MessageId,
+    },
+    /// Makes the member with this salt the owner.
+    Handover {
+        account: Account,
+        salt: Option<MessageId>,
+    },
+    /// Takes over from an owner who is gone, whose appointment it names.
+    Claim {},
+    /// Shuts out an account that has moved to a successor. The `proof` is a claim with its grant (spec 6.4).
+    Retire {
+        account: Account,
+        #[serde(with = "encoding::base64")]
+        proof: Vec<u8>,
+        keep: Vec<MessageId>,
+    },
+    /// Sets the timer of disappearing messages.
+    Timer {
+        seconds: u32,
+    },
+    /// A decrypted `sealed_message`.
+    Message(Box<ChatMessage>),
+    SealedMessage(MessageHeader),
+    /// An operation that was signed for version 0.5. It keeps its own format.
+    #[serde(skip)]
+    Converted(Box<SignedOperation>),
+
     /// An entry of a later release. It has no effect.
     #[serde(other)]
     Unknown,
@@ -266,6 +312,8 @@ impl Body {
                 | Self::Remove { .. }
                 | Self::Delete { .. }
                 | Self::Use { .. }
+                | Self::Message(_)
+                | Self::SealedMessage(_)
                 | Self::Unknown
         )
     }
@@ -296,6 +344,8 @@ impl Body {
                 | Self::Revoke { .. }
                 | Self::Leave {}
                 | Self::RevokeDevices { .. }
+                | Self::Retire { .. }
+                | Self::Converted(_)
         )
     }
 
@@ -316,8 +366,27 @@ impl Body {
         }
     }
 
+    /// Whether it is a post or a message.
     pub fn is_item(&self) -> bool {
-        matches!(self, Self::Item { .. } | Self::SealedItem(_))
+        matches!(
+            self,
+            Self::Item { .. } | Self::SealedItem(_) | Self::Message(_) | Self::SealedMessage(_)
+        )
+    }
+
+    /// Whether only a group has this type.
+    pub(super) fn needs_group(&self) -> bool {
+        matches!(
+            self,
+            Self::Add { .. }
+                | Self::Handover { .. }
+                | Self::Claim {}
+                | Self::Retire { .. }
+                | Self::Timer { .. }
+                | Self::Message(_)
+                | Self::SealedMessage(_)
+                | Self::Converted(_)
+        )
     }
 
     pub fn is_valid(&self) -> bool {
@@ -325,8 +394,15 @@ impl Body {
             Self::Slots { slots, xwing, .. } => {
                 slots.len().is_multiple_of(slot_bytes(*xwing)) && slots.len() <= SLOTS_BYTES
             }
-            Self::Key { public, after, .. } => {
-                after.len() <= MAX_LISTED && public.xwing.as_ref().is_none_or(XWingKey::is_valid)
+            Self::Key {
+                public,
+                after,
+                readers,
+                ..
+            } => {
+                readers.len().is_multiple_of(size_of::<ReaderTag>())
+                    && after.len() <= MAX_LISTED
+                    && public.xwing.as_ref().is_none_or(XWingKey::is_valid)
             }
             Self::Wraps { wraps, .. } => wraps.len() <= MAX_WRAPS,
             Self::MemberKey { prekey, .. } => {
@@ -341,7 +417,15 @@ impl Body {
             | Self::Ban { keep: ids, .. }
             | Self::Decline { members: ids }
             | Self::Admit { members: ids } => ids.len() <= MAX_LISTED,
-            Self::Approve { accounts } => accounts.len() <= MAX_LISTED,
+            Self::Approve { accounts } | Self::Add { accounts, .. } => accounts.len() <= MAX_LISTED,
+            Self::Retire {
+                account,
+                proof,
+                keep,
+            } => keep.len() <= MAX_LISTED && proves_move(proof, *account),
+            Self::Timer { seconds } => *seconds <= MAX_TIMER,
+            Self::Message(message) => message.is_valid(),
+            Self::SealedMessage(header) => header.is_valid(),
             Self::RevokeDevices { devices, keep } => devices.len().max(keep.len()) <= MAX_LISTED,
             Self::Link(terms) => terms.is_valid(),
             Self::Name { name } => is_name(name),

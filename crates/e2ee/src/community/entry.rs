@@ -9,11 +9,13 @@ use super::{
     body::{Body, ItemHeader, is_name},
     hints::{Hint, MAX_HINTS},
     keys::{LinkAccess, MAX_NAMED, NewKey, Sealed},
+    message::MessageHeader,
 };
 use crate::{
-    Invalid,
+    Invalid, Key,
     chat::MessageId,
     device::{self, DeviceKey},
+    group,
     group::{GroupId, Pass},
     post::{Avatar, PostId},
 };
@@ -22,7 +24,7 @@ const TYPE: u8 = 12;
 const LABEL: &[u8] = b"ourspace/community-entry/1";
 /// The most bytes of an entry's JSON.
 const MAX_CONTENT: usize = 40_000;
-fn short_hash(parts: &[&[u8]]) -> MessageId {
+pub(super) fn short_hash(parts: &[&[u8]]) -> MessageId {
     MessageId(
         sha256(&parts.concat())
             .first_chunk()
@@ -41,6 +43,17 @@ pub fn community_id(founder: Account, salt: MessageId) -> GroupId {
 pub fn private_community_id(founder: Account, salt: MessageId, psk_check: MessageId) -> GroupId {
     let label = b"ourspace/private-community/1".as_slice();
     GroupId(sha256(&[label, &founder.0, &salt.0, &psk_check.0].concat()))
+}
+
+pub fn group_id(founder: Account, salt: MessageId) -> GroupId {
+    GroupId(sha256(
+        &[b"ourspace/group/2".as_slice(), &founder.0, &salt.0].concat(),
+    ))
+}
+
+/// What stands in for the pre-shared key in a group, whose converted members could not agree on a secret one.
+pub fn group_psk(id: GroupId) -> Key {
+    Key(id.0)
 }
 
 /// Stands for a member in an `admit`. Until they reveal the salt in an entry, it does not say who they are.
@@ -76,7 +89,7 @@ pub struct Content {
     /// One more than that of the entry that this replaces. Dates are claims, and decide nothing between those.
     #[serde(default)]
     pub round: u32,
-    /// In a private community of version 0.5: the key that a `ban`, `dismiss` or `rotate` brings.
+    /// The key that a group's setting brings, or in a community of version 0.5 a `ban`, `dismiss` or `rotate`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_key: Option<NewKey>,
     /// In a private community: what makes a `link` a recipient of keys.
@@ -131,13 +144,20 @@ impl Content {
             && content.hints.len() <= MAX_HINTS
             && match content.body {
                 Body::Create {
-                    salt, psk: None, ..
-                } => community_id(author, salt) == content.community,
-                Body::Create {
                     salt,
-                    psk: Some(psk),
-                    ..
-                } => private_community_id(author, salt, psk) == content.community,
+                    psk,
+                    no_history,
+                } => {
+                    Some(content.community)
+                        == match (psk, no_history) {
+                            (None, false) => Some(community_id(author, salt)),
+                            (Some(psk), false) => Some(private_community_id(author, salt, psk)),
+                            (None, true) => Some(group_id(author, salt)),
+                            (Some(_), true) => None,
+                        }
+                }
+                // Only a plaintext has this type.
+                Body::Message(_) => false,
                 _ => true,
             };
         is_valid.then_some(content).ok_or(Invalid::Content)
@@ -148,15 +168,20 @@ impl Content {
         let body = &self.body;
         let may_be_sealed = matches!(
             body,
-            Body::SealedItem(_) | Body::Setting {} | Body::MemberKey { .. } | Body::Unknown
+            Body::SealedItem(_)
+                | Body::SealedMessage(_)
+                | Body::Setting {}
+                | Body::MemberKey { .. }
+                | Body::Unknown
         );
         let may_bring_key = matches!(
             body,
-            Body::Ban { .. } | Body::Dismiss { .. } | Body::Rotate {}
+            Body::Ban { .. } | Body::Dismiss { .. } | Body::Rotate {} | Body::Setting {}
         );
+        let least = usize::from(self.new_key.is_none());
         self.sealed
             .as_ref()
-            .is_none_or(|one| may_be_sealed && (1..=MAX_NAMED).contains(&one.keys.len()))
+            .is_none_or(|one| may_be_sealed && (least..=MAX_NAMED).contains(&one.keys.len()))
             && self
                 .new_key
                 .as_ref()
@@ -168,9 +193,11 @@ impl Content {
     }
 
     /// Whether it has the form that a private or a public community requires. A decrypted entry still has `sealed`.
-    pub(super) fn fits(&self, is_private: bool) -> bool {
+    pub(super) fn fits(&self, is_private: bool, is_group: bool) -> bool {
         let has_keys = self.sealed.is_some() || self.new_key.is_some() || self.access.is_some();
         match &self.body {
+            Body::Message(_) | Body::SealedMessage(_) => is_group && has_keys,
+            body if body.needs_group() => is_group,
             Body::Setting {} | Body::Rotate {} | Body::SealedItem(_) => is_private && has_keys,
             Body::MemberKey { .. } | Body::Leave {} | Body::Decline { .. } => is_private,
             body if body.is_key_material() => is_private,
@@ -196,6 +223,9 @@ pub struct Entry {
 
 impl Entry {
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
+        if payload.first() != Some(&TYPE) {
+            return group::Entry::verify(payload)?.try_into();
+        }
         let signed = device::verify(TYPE, LABEL, payload, |json| json.len() <= MAX_CONTENT)?;
         Ok(Self::new(
             &signed,
@@ -205,6 +235,9 @@ impl Entry {
 
     /// Reads a payload that was verified before it was stored.
     pub fn of_stored(payload: &[u8]) -> Result<Self, Invalid> {
+        if payload.first() != Some(&TYPE) {
+            return group::Entry::of_stored(payload)?.try_into();
+        }
         let signed = device::read(TYPE, payload)?;
         let content = serde_json::from_slice(&signed.public).map_err(|_| Invalid::Content)?;
         Ok(Self::new(&signed, content))
@@ -233,9 +266,9 @@ impl Entry {
     pub fn post(&self) -> Option<PostId> {
         match &self.content.body {
             Body::Item { item } => Some((self.author, item.id)),
-            Body::Delete { item } | Body::SealedItem(ItemHeader { item, .. }) => {
-                Some((self.author, *item))
-            }
+            Body::Delete { item }
+            | Body::SealedItem(ItemHeader { item, .. })
+            | Body::SealedMessage(MessageHeader { item, .. }) => Some((self.author, *item)),
             Body::Remove { account, item } => Some((*account, *item)),
             _ => None,
         }

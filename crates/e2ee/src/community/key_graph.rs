@@ -13,7 +13,7 @@ use ourspace_protocol::account::Account;
 use super::{
     body::Body,
     entry::Entry,
-    keys::{KeyId, LinkAccess, Recipient, SlotTag, Wrapped, slot_bytes},
+    keys::{KeyId, LinkAccess, ReaderTag, Recipient, SlotTag, Wrapped, slot_bytes},
 };
 use crate::chat::MessageId;
 
@@ -21,10 +21,11 @@ use crate::chat::MessageId;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct KeyNode {
     pub(super) check: MessageId,
-    /// `None` for a key of version 0.5, which is never current.
+    /// `None` for the key of a group's setting, or one of version 0.5. Those are never current.
     pub(super) public: Option<Recipient>,
     maker: Account,
     after: Vec<MessageId>,
+    pub(super) readers: BTreeSet<ReaderTag>,
     /// The number of removals that it has honored; `None` if one is missing here.
     honored: Option<usize>,
 }
@@ -49,6 +50,20 @@ pub(super) enum Standing {
     Current,
 }
 
+/// The entries that give the name, the rules and the picture. In a group, each brings the key that it is encrypted with.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Settings {
+    pub name: Option<KeyId>,
+    pub rules: Option<KeyId>,
+    pub picture: Option<KeyId>,
+}
+
+impl Settings {
+    pub fn ids(self) -> impl Iterator<Item = KeyId> {
+        [self.name, self.rules, self.picture].into_iter().flatten()
+    }
+}
+
 /// The graph of a private community's keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyGraph {
@@ -60,6 +75,7 @@ pub struct KeyGraph {
     pub heads: BTreeSet<KeyId>,
     /// The links that were ever authorized, by their keys.
     pub links: BTreeMap<Account, LinkAccess>,
+    pub settings: Settings,
     pub(super) keys: BTreeMap<KeyId, KeyNode>,
     /// The slots by their recipients, and the keys that each key wraps.
     pub(super) slots: BTreeMap<SlotTag, Vec<Slot>>,
@@ -187,15 +203,20 @@ impl KeyGraph {
 
     /// Returns whether the entry brings a key.
     fn add_key(&mut self, entry: &Entry) -> bool {
+        let mut tags = BTreeSet::new();
         let (check, public, after) = match (&entry.content.body, &entry.content.new_key) {
             (
                 Body::Key {
                     check,
                     public,
                     after,
+                    readers,
                 },
                 _,
-            ) => (*check, Some(public.clone()), after.clone()),
+            ) => {
+                tags.extend(readers.as_chunks().0);
+                (*check, Some(public.clone()), after.clone())
+            }
             (_, Some(key)) => {
                 let wraps = key
                     .parents
@@ -217,6 +238,7 @@ impl KeyGraph {
                 public,
                 maker: entry.author,
                 after,
+                readers: tags,
                 honored: None,
             },
         );
@@ -308,7 +330,36 @@ impl KeyGraph {
 
     /// Whether there is a ban that a link's maker did not know of. The banned member may have such a link.
     pub(super) fn predates_a_ban(&self, link: Account) -> bool {
-        self.exposed.contains(&link)
+        // A converted link says nothing of what its maker knew.
+        self.exposed.contains(&link) || !self.links.contains_key(&link)
+    }
+
+    /// Whether a key has a slot for a recipient itself.
+    pub fn has_slot(&self, id: KeyId, tag: SlotTag) -> bool {
+        self.slots
+            .get(&tag)
+            .is_some_and(|all| all.iter().any(|slot| slot.key == id))
+    }
+
+    /// The accounts that may get one of some current keys.
+    pub(super) fn readers(&self, ids: impl IntoIterator<Item = KeyId>) -> BTreeSet<ReaderTag> {
+        let keys = closure(ids, |id| {
+            self.after(id).filter(|id| self.current.contains_key(id))
+        });
+        keys.iter()
+            .filter_map(|id| self.keys.get(id))
+            .flat_map(|key| &key.readers)
+            .copied()
+            .collect()
+    }
+
+    /// The current keys that have a slot of a current key.
+    fn openers(&self, id: KeyId) -> impl Iterator<Item = KeyId> + use<'_> {
+        self.current
+            .get(&id)
+            .into_iter()
+            .flatten()
+            .filter_map(|tag| self.by_tag.get(tag).copied())
     }
 
     /// The makers of the current keys, who can read with them.
@@ -321,9 +372,7 @@ impl KeyGraph {
     /// The tags of those who can open a current key: with a slot of their own, or with an earlier key that has one.
     pub fn audience(&self, id: KeyId) -> BTreeSet<SlotTag> {
         let tags = |id| self.current.get(&id).into_iter().flatten();
-        let keys = closure([id], |id| {
-            tags(id).filter_map(|tag| self.by_tag.get(tag).copied())
-        });
+        let keys = closure([id], |id| self.openers(id));
         keys.into_iter().flat_map(tags).copied().collect()
     }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     body::{Body, MAX_LISTED},
-    key_graph::{KeyGraph, closure},
+    key_graph::{KeyGraph, KeyNode, closure},
     keys::{KeyId, MAX_WRAPS, Recipient, SlotTag},
     roster::Roster,
     slots::{check_value, public_key, unwrap, wrap},
@@ -53,11 +53,27 @@ fn secret_of(key: &Key) -> Key {
 
 impl KeyGraph {
     /// The entry that brings a new key. Its slots have to be stored first, or others would replace it.
-    pub fn new_key(&self, key: &Key, roster: &Roster) -> Result<Body, Invalid> {
+    pub fn new_key(
+        &self,
+        key: &Key,
+        roster: &Roster,
+        recipients: &[Recipient],
+    ) -> Result<Body, Invalid> {
+        let is_recipient = |id: &KeyId| {
+            let public = self.keys.get(id).and_then(|one| one.public.as_ref());
+            public.is_some_and(|public| recipients.iter().any(|one| one.key == public.key))
+        };
+        let inherited = self.readers(self.heads.iter().copied().filter(is_recipient));
         Ok(Body::Key {
             check: check_value(key),
             public: Recipient::of(&secret_of(key), roster.has_xwing)?,
             after: self.next_after(MAX_LISTED),
+            readers: roster
+                .accounts
+                .difference(&inherited)
+                .flatten()
+                .copied()
+                .collect(),
         })
     }
 
@@ -181,7 +197,7 @@ impl Keyring {
             .find(|(id, _)| !has_broken && self.contains(*id))
         {
             let lacking = Vec::from_iter(roster.outside(audience).cloned());
-            if lacking.is_empty() {
+            if lacking.is_empty() && roster.accounts.is_subset(&graph.readers([*id])) {
                 return Plan::Use(*id);
             } else if graph.has_history {
                 return Plan::Share(*id, lacking);
@@ -204,9 +220,46 @@ impl Keyring {
         Plan::Replace(recipients)
     }
 
-    /// The entries that let everyone who has the key `id` read the history that this device can.
+    /// In a group: the keys of this device's that a member's device lacks, although they were made for its account.
+    pub fn owed(&self, graph: &KeyGraph, roster: &Roster) -> Vec<(KeyId, Vec<Recipient>)> {
+        let lacking = |(id, key): (&KeyId, &KeyNode)| {
+            let devices = roster
+                .devices
+                .iter()
+                .filter(|one| key.readers.contains(&one.account));
+            let late = devices
+                .filter_map(|one| one.beginning.as_ref())
+                .filter(|(_, tags)| !tags.iter().any(|tag| graph.has_slot(*id, *tag)));
+            let recipients = Vec::from_iter(late.map(|(first, _)| first.clone()));
+            (!recipients.is_empty()).then_some((*id, recipients))
+        };
+        let own = graph
+            .keys
+            .iter()
+            .filter(|(id, _)| self.contains(**id) && graph.is_complete(**id));
+        own.filter_map(lacking).collect()
+    }
+
+    /// Adds the keys of a group's settings that another keyring has. They open no message, and are never erased.
+    pub fn add_settings(&mut self, graph: &KeyGraph, other: &Self) {
+        let is_setting = |id: &KeyId| graph.keys.get(id).is_some_and(|key| key.public.is_none());
+        self.keys.extend(
+            other
+                .keys
+                .iter()
+                .filter(|(id, _)| is_setting(id))
+                .map(|(id, key)| (*id, key.clone())),
+        );
+    }
+
+    /// Adds the key that this device has made for a setting.
+    pub fn insert(&mut self, id: KeyId, key: Key) {
+        self.keys.insert(id, key);
+    }
+
+    /// The entries that let everyone who has the key `id` read the history that this device can, or in a group the settings.
     pub fn history(&self, graph: &KeyGraph, id: KeyId) -> Result<Vec<Body>, Invalid> {
-        let Some(with) = self.get(id).filter(|_| graph.has_history) else {
+        let Some(with) = self.get(id) else {
             return Ok(Vec::new());
         };
         // Only a wrap that opens counts, so a false one withholds nothing.
@@ -226,6 +279,7 @@ impl Keyring {
                 .iter()
                 .filter(|(id, _)| !reached.contains(id) && graph.is_complete(**id)),
         );
+        stranded.retain(|(id, _)| graph.has_history || graph.settings.ids().any(|one| one == **id));
         let inner = BTreeSet::from_iter(stranded.iter().flat_map(|(id, _)| opens(**id)));
         stranded.sort_by_key(|(id, _)| inner.contains(id));
         let mut wraps = Vec::new();

@@ -54,13 +54,16 @@ pub struct Recipient {
 pub struct Prekey {
     pub serial: u64,
     pub xwing: XWingKey,
+    /// Whether the device has no earlier one, because it is new or has lost them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub first: bool,
 }
 
 /// A key that is encrypted with another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wrapped(#[serde(with = "encoding::base64")] pub [u8; 48]);
 
-/// The public part of a key as version 0.5 made it, in a `ban`, `dismiss` or `rotate`. It is only read.
+/// The public part of a key that a group's setting brings, or a `ban`, `dismiss` or `rotate` of version 0.5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewKey {
     /// The key check value.
@@ -82,9 +85,12 @@ pub struct LinkAccess {
 /// The encrypted part of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
-    /// One key, or in version 0.5 several. A reader needs all of them.
+    /// A reader needs all of them. Without any, it is the key that the entry brings.
     pub keys: Vec<KeyId>,
     pub salt: MessageId,
     #[serde(with = "encoding::base64")]
     pub data: Vec<u8>,
 }
+
+/// The short form of an account in a key's `readers`.
+pub type ReaderTag = [u8; 8];

@@ -7,7 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::account::Account;
 
-use super::{body::Body, entry::Entry, revocations::Revocations};
+use super::{
+    body::Body,
+    entry::Entry,
+    revocations::Revocations,
+    terms::{Term, kept_by_retirement},
+};
 use crate::chat::MessageId;
 
 /// The ID of the founder's appointment.
@@ -43,15 +48,20 @@ impl Appointment {
     }
 }
 
-/// The appointments, by their IDs.
+/// Stands for the dismisser of a retired account.
+const RETIREMENT: MessageId = MessageId([0xff; 16]);
+
+/// The appointments, by their IDs. `roots` are those at depth 0, in order of seniority. If there are `owners`, only
+/// those appoint and dismiss.
 pub(super) fn appointments(
-    founder: Account,
+    roots: &[(MessageId, Account)],
+    owners: Option<&[Term]>,
     entries: &[&Entry],
     revocations: &Revocations,
 ) -> BTreeMap<MessageId, Appointment> {
     let mut by_appointment: BTreeMap<MessageId, Vec<&Entry>> = BTreeMap::new();
     for one in entries {
-        if let (Some(under), Body::Appoint { .. } | Body::Dismiss { .. }) =
+        if let (Some(under), Body::Appoint { .. } | Body::Handover { .. } | Body::Dismiss { .. }) =
             (one.content.under, &one.content.body)
         {
             by_appointment.entry(under).or_default().push(one);
@@ -61,23 +71,37 @@ pub(super) fn appointments(
     let mut dismissals: BTreeMap<MessageId, BTreeMap<MessageId, BTreeSet<MessageId>>> =
         BTreeMap::new();
     // The appointments at one depth of the tree, each with its date.
-    let mut level = BTreeSet::from([(0, FOUNDER, founder)]);
+    let mut level = BTreeSet::from_iter(
+        (0..)
+            .zip(roots)
+            .map(|(at, (id, account))| (at, *id, *account)),
+    );
     while !level.is_empty() {
         for (_, id, account) in std::mem::take(&mut level) {
             let own = by_appointment.remove(&id).unwrap_or_default();
-            let appointment = Appointment {
+            let mut appointment = Appointment {
                 account,
                 rank: settled.len(),
                 // Those of junior moderators are added only later, and are never read.
                 dismissals: dismissals.remove(&id).unwrap_or_default(),
                 resignation: resignation(id, account, &own, revocations),
             };
+            if let Some(kept) = kept_by_retirement(entries, account) {
+                appointment
+                    .dismissals
+                    .insert(RETIREMENT, kept.into_iter().copied().collect());
+            }
+            let may_appoint =
+                owners.is_none_or(|all| all.iter().any(|term| term.appointment == id));
             for one in own
                 .iter()
-                .filter(|one| appointment.authorizes(one, revocations))
+                .filter(|one| may_appoint && appointment.authorizes(one, revocations))
             {
                 match &one.content.body {
-                    Body::Appoint { account } => level.extend([(one.date, one.id, *account)]),
+                    // A handover that has lost to another still makes an admin.
+                    Body::Appoint { account } | Body::Handover { account, .. } => {
+                        level.extend([(one.date, one.id, *account)])
+                    }
                     Body::Dismiss { appointment, keep } => {
                         let all = dismissals.entry(*appointment).or_default();
                         all.entry(id).or_default().extend(keep);

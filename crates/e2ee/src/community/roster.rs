@@ -7,7 +7,8 @@ use ourspace_protocol::account::Account;
 use super::{
     body::Body,
     entry::Entry,
-    keys::{Prekey, PublicKey, Recipient, SlotTag},
+    keys::{Prekey, PublicKey, ReaderTag, Recipient, SlotTag},
+    member_tag,
     state::Community,
 };
 
@@ -15,18 +16,26 @@ use super::{
 const MEMBER_DEVICES: usize = 16;
 /// The most devices for which slots are X-Wing, which takes 13 times the bytes.
 const XWING_DEVICES: usize = 250;
+/// How many prekeys a device keeps.
+const KEPT_PREKEYS: u64 = 3;
 
 /// A device, with the tags of the keys that it is taken to have. The recipient is the newest.
 #[derive(Clone, Debug)]
-struct Device {
-    recipient: Recipient,
+pub(super) struct Device {
+    pub(super) recipient: Recipient,
     tags: Vec<SlotTag>,
+    pub(super) account: ReaderTag,
+    /// The prekey that gets the keys from before it, and the tags from that one on. With a later one, a holder that
+    /// withholds slots could bring back keys that the device has erased.
+    pub(super) beginning: Option<(Recipient, Vec<SlotTag>)>,
 }
 
 /// The recipients of a key, as one of them sees them.
 #[derive(Clone, Debug)]
 pub struct Roster {
-    devices: Vec<Device>,
+    pub(super) devices: Vec<Device>,
+    /// In a group: the accounts of those, and the invited ones.
+    pub(super) accounts: BTreeSet<ReaderTag>,
     own: Vec<SlotTag>,
     /// The prekeys that have been replaced twice. A key for one of those is spent, so keys change weekly without a clock.
     pub(super) stale: BTreeSet<SlotTag>,
@@ -64,9 +73,25 @@ struct Published<'e> {
 }
 
 impl Published<'_> {
+    fn recipient(&self) -> Recipient {
+        Recipient {
+            key: self.key,
+            xwing: self.prekey.map(|one| one.xwing.clone()),
+        }
+    }
+
     fn serial(&self) -> u64 {
         self.prekey.map_or(0, |one| one.serial)
     }
+}
+
+/// A device's latest `first` prekey, unless it is due to be erased, and the tags from that one on.
+fn beginning(keys: &[Published<'_>]) -> Option<(Recipient, Vec<SlotTag>)> {
+    let is_first = |one: &Published<'_>| one.prekey.is_some_and(|prekey| prekey.first);
+    let since = keys.get(..=keys.iter().position(is_first)?)?;
+    let first = since.last()?;
+    let tags = since.iter().map(|one| one.key.tag()).collect();
+    (since.first()?.serial() - first.serial() < KEPT_PREKEYS).then(|| (first.recipient(), tags))
 }
 
 impl Community {
@@ -129,6 +154,14 @@ impl Community {
         all
     }
 
+    fn reader_tag(&self, account: Account) -> ReaderTag {
+        member_tag(self.id, account, None)
+            .0
+            .first_chunk()
+            .copied()
+            .unwrap_or_default()
+    }
+
     /// The newest key of each member's devices.
     pub fn member_keys(&self, entries: &[Entry]) -> BTreeMap<Account, BTreeSet<PublicKey>> {
         let newest = |devices: Vec<Vec<Published<'_>>>| {
@@ -156,18 +189,24 @@ impl Community {
                 .partition(|one| newest.serial() - one.serial() < 2);
             stale.extend(old.iter().map(|one| one.key.tag()));
             devices.push(Device {
-                recipient: Recipient {
-                    key: newest.key,
-                    xwing: newest.prekey.map(|one| one.xwing.clone()),
-                },
+                recipient: newest.recipient(),
                 tags: fresh.iter().map(|one| one.key.tag()).collect(),
+                account: self.reader_tag(newest.entry.author),
+                beginning: beginning(&keys),
             });
+        }
+        let mut accounts = BTreeSet::new();
+        if self.is_group() {
+            accounts.extend(devices.iter().map(|one| one.account));
+            accounts.extend(self.invited().into_keys().map(|one| self.reader_tag(one)));
         }
         let listed = devices.iter().find(|one| one.recipient.key == own.key);
         let own = listed.map(|one| one.tags.clone()).unwrap_or_else(|| {
             devices.push(Device {
                 recipient: own.clone(),
                 tags: vec![own.key.tag()],
+                account: ReaderTag::default(),
+                beginning: None,
             });
             vec![own.key.tag()]
         });
@@ -175,15 +214,18 @@ impl Community {
         for tag in devices.iter().flat_map(|one| &one.tags) {
             stale.remove(tag);
         }
-        let has_xwing = devices.len() <= XWING_DEVICES
-            && self.keys.as_ref().is_some_and(|keys| !keys.has_history);
+        let has_xwing = devices.len() <= XWING_DEVICES && self.is_group();
         if !has_xwing {
-            devices
-                .iter_mut()
-                .for_each(|one| one.recipient.xwing = None);
+            for one in &mut devices {
+                one.recipient.xwing = None;
+                one.beginning
+                    .iter_mut()
+                    .for_each(|(first, _)| first.xwing = None);
+            }
         }
         Roster {
             devices,
+            accounts,
             own,
             stale,
             has_xwing,

@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::{
+    NewKey,
     body::{Body, ItemHeader, is_name},
+    check_value,
     entry::{Content, Entry},
     keyring::Keyring,
     keys::{KeyId, Sealed},
@@ -42,53 +44,35 @@ pub struct Opened {
 impl Keyring {
     /// Whether it has all keys that an entry is encrypted with.
     pub fn can_open(&self, entry: &Entry) -> bool {
-        let mut keys = entry.content.sealed.iter().flat_map(|one| &one.keys);
-        keys.all(|id| self.contains(*id))
+        entry.keys().iter().all(|id| self.contains(*id))
     }
 
-    fn content_key(&self, sealed: &Sealed) -> Option<Key> {
-        let mut all = Zeroizing::new(Vec::with_capacity(32 * sealed.keys.len()));
-        for id in &sealed.keys {
+    fn content_key(&self, ids: &[KeyId], salt: MessageId) -> Option<Key> {
+        let mut all = Zeroizing::new(Vec::with_capacity(32 * ids.len()));
+        for id in ids {
             all.extend(self.get(*id)?.0);
         }
-        Some(Key(Key(sha256(&all)).derive(&[CONTENT, &sealed.salt.0])))
+        Some(content_key(&all, salt))
     }
 
-    /// Encrypts the author's name and image, and an item or a setting, with a key. `None` if that is missing.
+    /// Encrypts the author's name and image, and an item, a message or a setting, with some keys. `None` if one is missing.
     pub fn seal(
         &self,
-        key: KeyId,
+        keys: &[KeyId],
         author: Account,
-        mut content: Content,
+        content: Content,
         files: &FileKeys,
         rng: &mut Rng,
     ) -> Option<Content> {
-        let outer = content.body.outer(files);
-        let plaintext = Plaintext {
-            name: content.name.take(),
-            avatar: content.avatar.take(),
-            body: outer.map(|outer| std::mem::replace(&mut content.body, outer)),
-            files: files.clone(),
-        };
-        let mut sealed = Sealed {
-            keys: vec![key],
-            salt: MessageId(rng.bytes()),
-            data: serde_json::to_vec(&plaintext).ok()?,
-        };
-        let key = self.content_key(&sealed)?;
-        sealed
-            .data
-            .resize(sealed.data.len().next_multiple_of(PADDING), b' ');
-        key.seal(0, &aad(&content, author), &mut sealed.data).ok()?;
-        content.sealed = Some(sealed);
-        Some(content)
+        let salt = MessageId(rng.bytes());
+        content.encrypt(&self.content_key(keys, salt)?, keys, salt, author, files)
     }
 
     /// Decrypts an entry, unless it is not encrypted. `None` if a key is missing.
     pub fn open(&self, mut entry: Entry) -> Result<Option<Opened>, Invalid> {
         let mut files = FileKeys::new();
         if let Some(sealed) = &entry.content.sealed {
-            let Some(key) = self.content_key(sealed) else {
+            let Some(key) = self.content_key(entry.keys(), sealed.salt) else {
                 return Ok(None);
             };
             let mut json = sealed.data.clone();
@@ -100,6 +84,65 @@ impl Keyring {
             files = plaintext.files;
         }
         Ok(Some(Opened { entry, files }))
+    }
+}
+
+fn content_key(keys: &[u8], salt: MessageId) -> Key {
+    Key(Key(sha256(keys)).derive(&[CONTENT, &salt.0]))
+}
+
+impl Entry {
+    /// The keys that it is encrypted with.
+    pub fn keys(&self) -> &[KeyId] {
+        match &self.content.sealed {
+            Some(sealed) if sealed.keys.is_empty() => std::slice::from_ref(&self.id),
+            Some(sealed) => &sealed.keys,
+            None => &[],
+        }
+    }
+}
+
+impl Content {
+    /// Encrypts a group's setting with a new key, which the entry brings. So newcomers can get it without any message.
+    pub fn seal_setting(mut self, key: &Key, author: Account, rng: &mut Rng) -> Option<Self> {
+        let salt = MessageId(rng.bytes());
+        self.new_key = Some(NewKey {
+            check: check_value(key),
+            parents: Vec::new(),
+        });
+        self.encrypt(
+            &content_key(&key.0, salt),
+            &[],
+            salt,
+            author,
+            &FileKeys::new(),
+        )
+    }
+
+    fn encrypt(
+        mut self,
+        key: &Key,
+        ids: &[KeyId],
+        salt: MessageId,
+        author: Account,
+        files: &FileKeys,
+    ) -> Option<Self> {
+        let outer = self.body.outer(files);
+        let plaintext = Plaintext {
+            name: self.name.take(),
+            avatar: self.avatar.take(),
+            body: outer.map(|outer| std::mem::replace(&mut self.body, outer)),
+            files: files.clone(),
+        };
+        let mut data = serde_json::to_vec(&plaintext).ok()?;
+        data.resize(data.len().next_multiple_of(PADDING), b' ');
+        key.seal(0, &aad(&self, author), &mut data).ok()?;
+        self.sealed = Some(Sealed {
+            keys: ids.to_vec(),
+            salt,
+            data,
+        });
+        Some(self)
     }
 }
 
@@ -136,6 +179,7 @@ impl Body {
                     ..ItemHeader::of(item)
                 }))
             }
+            Self::Message(message) => Some(Self::SealedMessage(message.header())),
             body => body.is_setting().then_some(Self::Setting {}),
         }
     }

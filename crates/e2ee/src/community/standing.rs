@@ -8,6 +8,7 @@ use super::{
     key_graph::Standing,
     state::Community,
 };
+use crate::chat::MessageId;
 
 impl Community {
     /// Whether the account has revoked the device of a grant.
@@ -45,7 +46,7 @@ impl Community {
     }
 
     /// Whether an entry's author was ever let in, also by a link that has ended. No later entry changes that.
-    fn was_invited(&self, entry: &Entry) -> bool {
+    pub(super) fn was_invited(&self, entry: &Entry) -> bool {
         entry
             .content
             .pass
@@ -72,6 +73,11 @@ impl Community {
         self.declined
             .contains(&member_tag(self.id, entry.author, entry.content.salt))
             && !self.proves_membership(entry)
+    }
+
+    /// The same for a member's tag.
+    pub fn has_declined(&self, tag: MessageId) -> bool {
+        self.declined.contains(&tag) && !self.admitted.contains(&tag)
     }
 
     /// Whether an entry's author has a link, and waits for a moderator.
@@ -108,6 +114,14 @@ impl Community {
             }
         };
         match &entry.content.body {
+            Body::Converted(_) => counts(
+                self.converted
+                    .as_ref()
+                    .is_some_and(|old| old.known.contains(&entry.author)),
+            ),
+            Body::Retire { account, .. } if self.was_invited(entry) => {
+                counts(*account != entry.author)
+            }
             Body::Leave {} if self.was_invited(entry) => counts(is_intact),
             Body::RevokeDevices { .. } if self.was_invited(entry) => {
                 counts(is_intact && self.proves_membership(entry))
@@ -119,7 +133,7 @@ impl Community {
                     false => Standing::Past,
                 }
             }
-            Body::Leave {} | Body::RevokeDevices { .. } => Standing::Unknown,
+            Body::Leave {} | Body::RevokeDevices { .. } | Body::Retire { .. } => Standing::Unknown,
             Body::Dismiss { appointment, .. }
                 if is_decision && entry.content.under == Some(*appointment) =>
             {
@@ -141,10 +155,12 @@ impl Community {
         let is_departure = |one: &&&Entry| {
             one.content.body == Body::Leave {} && self.standing(one) == Standing::Current
         };
-        self.left = entries
-            .iter()
-            .filter(is_departure)
-            .map(|one| (one.author, one.content.salt))
-            .collect();
+        let left = Vec::from_iter(
+            entries
+                .iter()
+                .filter(is_departure)
+                .map(|one| (one.author, one.content.salt)),
+        );
+        self.left.extend(left);
     }
 }

@@ -13,11 +13,13 @@ use super::{
     entry::Entry,
     key_graph::{KeyGraph, Standing},
     keys::KeyId,
-    moderators::{Appointment, appointments},
+    moderators::Appointment,
     revocations::Revocations,
+    terms::{Invitation, Term},
 };
 use crate::{
     chat::MessageId,
+    group,
     group::{GroupId, LinkTerms},
     post::PostId,
 };
@@ -54,9 +56,17 @@ pub struct Community {
     pub bans: BTreeMap<Account, BTreeSet<MessageId>>,
     /// `None` in a public community.
     pub keys: Option<KeyGraph>,
+    /// In a group: its owners so far, the seconds after which messages disappear, and the accounts that have moved.
+    pub terms: Vec<Term>,
+    pub timer: u32,
+    pub retired: BTreeSet<Account>,
+    /// The roster that a group had in version 0.5.
+    pub converted: Option<group::Roster>,
+    /// The memberships that a group's admins have added, by their salts.
+    pub(super) invitations: BTreeMap<(Account, MessageId), Invitation>,
     /// The accounts that have ever had an appointment, and those that have an active one.
     pub(super) appointed: BTreeSet<Account>,
-    moderators: BTreeSet<Account>,
+    pub(super) moderators: BTreeSet<Account>,
     /// The tags of those whom a moderator has let in, or turned down.
     pub(super) admitted: BTreeSet<MessageId>,
     pub(super) declined: BTreeSet<MessageId>,
@@ -64,11 +74,11 @@ pub struct Community {
     pub(super) link_keys: BTreeSet<Account>,
     /// The memberships that have ended, by their salts.
     pub(super) left: BTreeSet<(Account, Option<MessageId>)>,
-    approved: BTreeSet<Account>,
+    pub(super) approved: BTreeSet<Account>,
     /// The items that were removed or deleted.
-    erased: BTreeSet<PostId>,
+    pub(super) erased: BTreeSet<PostId>,
     /// Each mode with the date from which it applies, in ascending order of version.
-    posting: Vec<(Millis, Posting)>,
+    pub(super) posting: Vec<(Millis, Posting)>,
     pub(super) revocations: Revocations,
 }
 
@@ -85,159 +95,7 @@ impl std::fmt::Debug for Community {
     }
 }
 
-/// The entries of one account's greatest round of bans. A ban beats a concurrent `unban`.
-#[derive(Default)]
-struct BanRound {
-    round: u32,
-    keep: Option<BTreeSet<MessageId>>,
-}
-
-impl BanRound {
-    /// Notes a ban, or without `keep` an `unban`. They come in ascending order of their rounds.
-    fn note(&mut self, round: u32, keep: Option<&Vec<MessageId>>) {
-        if round > self.round {
-            *self = Self { round, keep: None };
-        }
-        if let Some(keep) = keep {
-            self.keep.get_or_insert_default().extend(keep);
-        }
-    }
-}
-
 impl Community {
-    /// Computes the state. Order and duplicates make no difference. `None` until the `create` is among the entries.
-    pub fn of(id: GroupId, entries: &[Entry]) -> Option<Self> {
-        let is_relevant = |one: &&Entry| one.content.community == id && !one.content.body.is_item();
-        let mut entries = Vec::from_iter(entries.iter().filter(is_relevant));
-        entries.sort_by_key(|one| one.version());
-        entries.dedup_by_key(|one| one.id);
-        let (create, psk, has_history) = entries.iter().find_map(|one| match one.content.body {
-            Body::Create {
-                psk, no_history, ..
-            } => Some((*one, psk, !no_history)),
-            _ => None,
-        })?;
-        entries.retain(|one| one.content.fits(psk.is_some()));
-        let revocations = Revocations::of(&entries);
-        let appointments = appointments(create.author, &entries, &revocations);
-        let active = appointments.values().filter(|one| one.is_active());
-        let mut community = Self {
-            id,
-            founder: create.author,
-            moderators: active.map(|one| one.account).collect(),
-            appointed: appointments.values().map(|one| one.account).collect(),
-            appointments,
-            name: String::new(),
-            rules: String::new(),
-            picture: Vec::new(),
-            pins: Vec::new(),
-            chats: Vec::new(),
-            join_button: None,
-            links: BTreeMap::new(),
-            holders: BTreeMap::new(),
-            bans: BTreeMap::new(),
-            declined: BTreeSet::new(),
-            link_keys: BTreeSet::new(),
-            left: BTreeSet::new(),
-            keys: None,
-            admitted: BTreeSet::new(),
-            approved: BTreeSet::new(),
-            erased: BTreeSet::new(),
-            posting: Vec::new(),
-            revocations,
-        };
-        let mut decisions = entries.clone();
-        decisions.retain(|one| community.authorizes(one));
-        community.apply(&decisions);
-        let Some(psk) = psk else {
-            community.apply_members(&entries);
-            return Some(community);
-        };
-        // Who is a member depends on the links, and those on the bans that the keys name.
-        let graph = |community: &Self| {
-            let judged = Vec::from_iter(entries.iter().map(|one| (*one, community.standing(one))));
-            KeyGraph::of(psk, has_history, &judged)
-        };
-        if !community.links.is_empty()
-            && decisions
-                .iter()
-                .any(|one| matches!(one.content.body, Body::Ban { .. }))
-        {
-            let keys = graph(&community);
-            for (key, terms) in &mut community.links {
-                terms.approve |= keys.predates_a_ban(*key);
-            }
-        }
-        community.apply_members(&entries);
-        community.keys = Some(graph(&community));
-        Some(community)
-    }
-
-    /// Applies the decisions, in ascending order of version.
-    fn apply(&mut self, entries: &[&Entry]) {
-        let mut revoked = BTreeSet::new();
-        let mut bans: BTreeMap<Account, BanRound> = BTreeMap::new();
-        for one in entries {
-            let round = one.content.round;
-            match &one.content.body {
-                Body::Link(terms) => self.links.extend([(terms.key, terms.clone())]),
-                Body::Revoke { link } => revoked.extend([*link]),
-                Body::Admit { members } => self.admitted.extend(members),
-                Body::Decline { members } => self.declined.extend(members),
-                Body::Approve { accounts } => self.approved.extend(accounts),
-                Body::Ban { account, keep } => {
-                    bans.entry(*account).or_default().note(round, Some(keep))
-                }
-                Body::Unban { account } => bans.entry(*account).or_default().note(round, None),
-                Body::Remove { account, item } => self.erased.extend([(*account, *item)]),
-                Body::Name { name } => self.name.clone_from(name),
-                Body::Rules { text } => self.rules.clone_from(text),
-                Body::Picture { webp } => self.picture.clone_from(webp),
-                Body::Pins { items } => self.pins.clone_from(items),
-                Body::Chats { chats } => self.chats.clone_from(chats),
-                Body::JoinButton { link, url } => self.join_button = Some((*link, url.clone())),
-                Body::Posting { mode, from } => self.posting.push((*from, *mode)),
-                _ => {}
-            }
-        }
-        self.link_keys.extend(self.links.keys());
-        self.links.retain(|key, _| !revoked.contains(key));
-        // A moderator has to be dismissed first, which takes a senior one.
-        let banned = |(account, last): (Account, BanRound)| Some((account, last.keep?));
-        self.bans = bans.into_iter().filter_map(banned).collect();
-        self.bans
-            .retain(|account, _| !self.moderators.contains(account));
-    }
-
-    /// Applies the members' entries, in ascending order of version.
-    fn apply_members(&mut self, all: &[&Entry]) {
-        // Holders do not keep the others. Every appointed account is a member, so the decisions stay as they are.
-        let entries = Vec::from_iter(
-            all.iter()
-                .copied()
-                .filter(|one| self.proves_membership(one)),
-        );
-        self.revocations = Revocations::of(&entries);
-        self.apply_departures(all);
-        for one in entries {
-            match &one.content.body {
-                Body::Delete { item } if !self.revocations.voids(one) => {
-                    self.erased.insert((one.author, *item));
-                }
-                Body::Holder { peer, addresses }
-                    if self.is_in_good_standing(one) && !self.has_left(one) =>
-                {
-                    let holder = Holder {
-                        entry: one.id,
-                        addresses: addresses.clone(),
-                    };
-                    self.holders.insert((one.author, peer.clone()), holder);
-                }
-                _ => {}
-            }
-        }
-    }
-
     pub fn is_moderator(&self, account: Account) -> bool {
         self.moderators.contains(&account)
     }
@@ -247,7 +105,7 @@ impl Community {
     }
 
     pub(super) fn is_meant(&self, entry: &Entry) -> bool {
-        entry.content.community == self.id && entry.content.fits(self.is_private())
+        entry.content.community == self.id && entry.content.fits(self.is_private(), self.is_group())
     }
 
     /// Whether an entry counts as a moderator's.
@@ -277,11 +135,11 @@ impl Community {
         let is_intact = !self.revocations.voids(entry);
         let counts = match &entry.content.body {
             _ if !self.is_meant(entry) => false,
-            Body::Item { .. }
-            | Body::SealedItem(_)
-            | Body::Member { .. }
-            | Body::MemberKey { .. } => return self.judge(entry),
+            Body::Member { .. } | Body::MemberKey { .. } => return self.judge(entry),
+            body if body.is_item() => return self.judge(entry),
             Body::Create { .. } => true,
+            Body::Handover { .. } if self.appointments.contains_key(&entry.id) => true,
+            Body::Claim {} => is_intact && self.was_invited(entry),
             // A later key needs it, even if it no longer counts by itself.
             body if (body.is_removal() || matches!(body, Body::Key { .. } | Body::Rotate {}))
                 && self.keys.as_ref().is_some_and(|keys| keys.names(entry.id)) =>
@@ -361,6 +219,11 @@ impl Community {
         let item = match (entry.content.body.header(), &entry.content.body) {
             (Some(header), _) if !self.erased.contains(&(entry.author, header.item)) => header,
             (_, Body::Member { .. } | Body::MemberKey { .. }) => return Verdict::Shown,
+            (_, Body::SealedMessage(header))
+                if !self.erased.contains(&(entry.author, header.item)) =>
+            {
+                return Verdict::Shown;
+            }
             _ => return Verdict::Refused,
         };
         let is_approved =

@@ -1,11 +1,10 @@
-//! Entries: messages and operations, each signed by a device so that any member can relay it.
+//! The IDs and passes of groups, and the signed operations of version 0.5.
 
-use std::{collections::BTreeMap, fmt};
+use std::collections::BTreeMap;
 
 use ourspace_protocol::{
     account::Account,
     feed::check::forms,
-    grant::SignedGrant,
     hash::sha256,
     seams::Signer,
     succession::read_claim,
@@ -15,19 +14,13 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{
-    context::{Context, TAG_BYTES},
-    links::LinkTerms,
-};
-use crate::{
-    Invalid,
-    chat::{MAX_FILE, MAX_TEXT, MessageId, SharedFile},
-    details::{Details, MAX_TIMER},
-    device, encoding,
-};
+use super::links::LinkTerms;
+use crate::{Invalid, chat::MessageId, details::MAX_TIMER, device, encoding};
 
 /// The most members of a group, including those who are invited.
-pub const MAX_MEMBERS: usize = 50;
+pub const MAX_MEMBERS: usize = 1_000;
+/// The same in version 0.5.
+pub(super) const OLD_MAX_MEMBERS: usize = 50;
 /// The longest name of a group, in bytes.
 pub const MAX_NAME: usize = 4 * NAME_CHARS;
 /// The most characters of a name that a user enters.
@@ -42,11 +35,12 @@ const TYPE: u8 = 11;
 const LABEL: &[u8] = b"ourspace/group-entry/1";
 const PASS_LABEL: &[u8] = b"ourspace/pass/1";
 
-/// A group's ID: the hash of its creator's account and a salt, so nobody else can sign its `create`.
+/// The ID of a group or a community: a hash of its creator's account and a salt, so nobody else can sign its `create`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct GroupId(#[serde(with = "encoding::base64")] pub [u8; 32]);
 
 impl GroupId {
+    /// The ID that version 0.5 gave a group.
     pub fn new(owner: Account, salt: MessageId) -> Self {
         Self(sha256(
             &[b"ourspace/group/1".as_slice(), &owner.0, &salt.0].concat(),
@@ -131,55 +125,48 @@ pub enum Operation {
     Revoke {
         link: Account,
     },
-    /// An operation of a later release. It is stored and relayed, but has no effect.
+    /// Any other type has no effect.
     #[serde(other)]
     Unknown,
 }
 
-/// The two kinds of entry.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Body {
+enum Body {
     Operation(Operation),
-    Message {
-        text: String,
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        file: Option<SharedFile>,
-        #[serde(default)]
-        details: Details,
-    },
 }
 
-impl fmt::Debug for Body {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Body(..)")
-    }
+#[derive(Deserialize)]
+struct Content {
+    group: GroupId,
+    under: Option<MessageId>,
+    body: Body,
 }
 
-/// What a device signs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Content {
-    pub group: GroupId,
-    /// Counts the device's entries in this group, from zero.
-    pub seq: u32,
-    /// The appointment that an admin acts under.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub under: Option<MessageId>,
-    pub body: Body,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub context: Option<Context>,
-}
-
-/// A verified entry.
+/// A verified operation with its group and its device.
 #[derive(Clone, Debug)]
 pub struct Entry {
-    pub id: MessageId,
-    pub author: Account,
+    pub group: GroupId,
     pub device: Account,
     /// The epoch of the device's grant.
     pub epoch: u64,
-    pub date: Millis,
-    pub content: Content,
+    pub signed: SignedOperation,
+}
+
+/// The operations that a device kept in its user's feed, for a restore.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredOperations {
+    #[serde(default)]
+    pub entries: Vec<Payload>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Payload(#[serde(with = "encoding::base64")] pub Vec<u8>);
+
+impl std::fmt::Debug for Payload {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Payload(..)")
+    }
 }
 
 /// The parts of a verified entry that the roster depends on.
@@ -192,69 +179,8 @@ pub struct SignedOperation {
     pub operation: Operation,
 }
 
-impl Content {
-    pub fn sign(
-        &self,
-        date: Millis,
-        signer: (&SignedGrant, &dyn Signer),
-    ) -> Result<Vec<u8>, Invalid> {
-        let (grant, device) = signer;
-        device::sign(
-            TYPE,
-            LABEL,
-            &serde_json::to_vec(self).map_err(|_| Invalid::Content)?,
-            grant,
-            device,
-            date,
-        )
-    }
-
-    /// Parses and checks what an account has signed.
-    pub fn parse(json: &[u8], author: Account) -> Result<Self, Invalid> {
-        let content: Self = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
-        let is_valid = match &content.body {
-            Body::Operation(Operation::Create { salt }) => {
-                GroupId::new(author, *salt) == content.group
-            }
-            Body::Operation(Operation::Add { members, .. }) => members.len() <= MAX_MEMBERS,
-            Body::Operation(Operation::Join { round, pass }) => {
-                pass.is_none_or(|pass| pass.is_for(content.group, author, *round))
-            }
-            Body::Operation(Operation::Description { text }) => text.len() <= MAX_DESCRIPTION,
-            Body::Operation(Operation::Link(terms)) => terms.is_valid(),
-            Body::Operation(Operation::Name { name }) => {
-                forms::line("name", name, MAX_NAME).is_ok()
-            }
-            Body::Operation(Operation::Picture { webp }) => webp.len() <= MAX_PICTURE,
-            Body::Operation(Operation::Timer { seconds }) => *seconds <= MAX_TIMER,
-            Body::Operation(Operation::Retire { account, proof, .. }) => {
-                proves_move(proof, *account)
-            }
-            Body::Operation(_) => true,
-            Body::Message {
-                text,
-                file,
-                details,
-            } => {
-                details.is_valid()
-                    && text.len() <= MAX_TEXT
-                    && text.is_empty() == details.event.is_some()
-                    && file
-                        .as_ref()
-                        .is_none_or(|file| !text.is_empty() && (1..=MAX_FILE).contains(&file.size))
-            }
-        };
-        let has_valid_context = content.context.as_ref().is_none_or(|one| {
-            one.members.0.len() <= MAX_MEMBERS * TAG_BYTES && one.original <= Some(MAX_MILLIS)
-        });
-        (is_valid && has_valid_context)
-            .then_some(content)
-            .ok_or(Invalid::Content)
-    }
-}
-
 /// Whether a claim opens the commitment in one of the account's grants.
-fn proves_move(claim: &[u8], account: Account) -> bool {
+pub(crate) fn proves_move(claim: &[u8], account: Account) -> bool {
     let Ok((statement, Some(signed))) = read_claim(claim) else {
         return false;
     };
@@ -270,11 +196,6 @@ fn proves_move(claim: &[u8], account: Account) -> bool {
 }
 
 impl Operation {
-    /// Whether it can make an account a member.
-    pub fn adds_members(&self) -> bool {
-        matches!(self, Self::Add { .. }) || self.pass().is_some()
-    }
-
     /// The pass of a `join`.
     pub fn pass(&self) -> Option<Pass> {
         match self {
@@ -294,41 +215,62 @@ impl Operation {
 
 impl Entry {
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
-        let signed = device::verify(TYPE, LABEL, payload, |json| json.len() <= MAX_CONTENT)?;
-        let author = signed.account;
-        let device = signed.device;
-        let date = signed.created;
+        let entry = Self::new(&device::verify(TYPE, LABEL, payload, |json| {
+            json.len() <= MAX_CONTENT
+        })?)?;
+        entry.is_valid().then_some(entry).ok_or(Invalid::Content)
+    }
+
+    /// Reads a payload that was verified before it was stored.
+    pub fn of_stored(payload: &[u8]) -> Result<Self, Invalid> {
+        Self::new(&device::read(TYPE, payload)?)
+    }
+
+    fn new(signed: &device::DeviceKey) -> Result<Self, Invalid> {
+        let Content {
+            group,
+            under,
+            body: Body::Operation(operation),
+        } = serde_json::from_slice(&signed.public).map_err(|_| Invalid::Content)?;
         let hash = sha256(
             &[
-                &author.0[..],
-                &device.0,
-                &date.to_be_bytes(),
+                &signed.account.0[..],
+                &signed.device.0,
+                &signed.created.to_be_bytes(),
                 &signed.public,
             ]
             .concat(),
         );
-        let id = MessageId(hash.first_chunk().copied().unwrap_or_default());
         Ok(Self {
-            id,
-            author,
-            device,
+            group,
+            device: signed.device,
             epoch: signed.epoch,
-            date,
-            content: Content::parse(&signed.public, author)?,
+            signed: SignedOperation {
+                id: MessageId(hash.first_chunk().copied().unwrap_or_default()),
+                author: signed.account,
+                date: signed.created,
+                under,
+                operation,
+            },
         })
     }
 
-    pub fn operation(&self) -> Option<SignedOperation> {
-        let Body::Operation(operation) = &self.content.body else {
-            return None;
-        };
-        Some(SignedOperation {
-            id: self.id,
-            author: self.author,
-            date: self.date,
-            under: self.content.under,
-            operation: operation.clone(),
-        })
+    fn is_valid(&self) -> bool {
+        let author = self.signed.author;
+        match &self.signed.operation {
+            Operation::Create { salt } => GroupId::new(author, *salt) == self.group,
+            Operation::Add { members, .. } => members.len() <= OLD_MAX_MEMBERS,
+            Operation::Join { round, pass } => {
+                pass.is_none_or(|pass| pass.is_for(self.group, author, *round))
+            }
+            Operation::Description { text } => text.len() <= MAX_DESCRIPTION,
+            Operation::Link(terms) => terms.is_valid(),
+            Operation::Name { name } => forms::line("name", name, MAX_NAME).is_ok(),
+            Operation::Picture { webp } => webp.len() <= MAX_PICTURE,
+            Operation::Timer { seconds } => *seconds <= MAX_TIMER,
+            Operation::Retire { account, proof, .. } => proves_move(proof, *account),
+            _ => true,
+        }
     }
 }
 
@@ -356,7 +298,7 @@ impl Pass {
         })
     }
 
-    pub(crate) fn is_for(&self, group: GroupId, account: Account, round: u32) -> bool {
+    pub fn is_for(&self, group: GroupId, account: Account, round: u32) -> bool {
         let signed: [&[u8]; 4] = [PASS_LABEL, &group.0, &account.0, &round.to_be_bytes()];
         encoding::signer(self.signature, &signed) == Ok(self.link)
     }

@@ -40,7 +40,7 @@ pub struct LinkMirror {
     pub addresses: Vec<String>,
     /// Authorizes calls about the link.
     pub token: Key,
-    /// Encrypts the link's log.
+    /// Encrypts the names of those who wait for approval.
     pub log_key: Key,
 }
 

@@ -1,17 +1,14 @@
-//! Group chats (spec 16.4 to 16.6): signed entries, the roster that they give, and their sync.
+//! What groups share with communities, and the reader of the operations that version 0.5 has stored (spec 16.8).
 
-mod context;
 mod entry;
 mod ledger;
 mod links;
 mod roster;
-mod sync;
 
-pub use context::{Audience, Context, MAX_SEEN};
+pub(crate) use entry::proves_move;
 pub use entry::{
-    Body, Content, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, NAME_CHARS,
-    Operation, Pass, SignedOperation,
+    Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, NAME_CHARS, Operation,
+    Pass, Payload, SignedOperation, StoredOperations,
 };
 pub use links::{Link, LinkMirror, LinkTerms};
-pub use roster::{MAX_TERMS, Member, Roster};
-pub use sync::{Have, Held, Payload, Update};
+pub use roster::{Member, Roster};

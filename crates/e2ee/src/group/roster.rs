@@ -1,4 +1,4 @@
-//! The members and settings of a group, as a function of the set of its operations (spec 16.5).
+//! The members and settings of a group, as a function of the set of its operations (spec 16.8).
 //!
 //! An author chooses an operation's date, so dates only order competing operations. Terms, rounds and `keep`
 //! lists decide which ones count.
@@ -12,15 +12,14 @@ use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    context::Audience,
-    entry::{MAX_MEMBERS, Operation, SignedOperation},
+    entry::{OLD_MAX_MEMBERS, Operation, SignedOperation},
     ledger::Ledger,
     links::Link,
 };
 use crate::chat::MessageId;
 
 /// The most owners that a group can have, one after another.
-pub const MAX_TERMS: u32 = 100;
+const MAX_TERMS: u32 = 100;
 
 /// The operation that decides whether an account is a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -275,7 +274,7 @@ impl Roster {
     }
 
     /// Applies one operation, and returns whether its author had the right to. `by_admin` says whether it is
-    /// authorized (spec 16.5, step 3).
+    /// authorized (spec 16.8, step 3).
     fn apply(&mut self, one: &SignedOperation, by_admin: bool) -> bool {
         match &one.operation {
             // Anyone may leave, and the owner may remove anyone. Other admins may remove only ordinary
@@ -364,19 +363,19 @@ impl Roster {
         );
     }
 
-    /// Cuts the members to `MAX_MEMBERS` by rank, because concurrent additions can exceed that. The others
+    /// Cuts the members to `OLD_MAX_MEMBERS` by rank, because concurrent additions can exceed that. The others
     /// are neither members nor former members, and get in when someone leaves.
     fn truncate(&mut self) {
         let mut ranked = Vec::from_iter(self.members.keys().copied());
         ranked.sort_by_cached_key(|account| self.rank(*account));
-        for account in ranked.into_iter().skip(MAX_MEMBERS) {
+        for account in ranked.into_iter().skip(OLD_MAX_MEMBERS) {
             self.members.remove(&account);
         }
     }
 
     /// The sort key for seniority: admins come first, and then the longest-standing members. Those who have joined
     /// by a link choose their own date, so they come last until an admin has confirmed them.
-    fn rank(&self, account: Account) -> impl Ord + use<> {
+    pub(crate) fn rank(&self, account: Account) -> impl Ord + use<> {
         let since = self
             .members
             .get(&account)
@@ -407,72 +406,8 @@ impl Roster {
         u32::try_from(self.former_owners.len()).unwrap_or(MAX_TERMS)
     }
 
-    /// Whether an account is the owner, or has been.
-    pub fn has_owned(&self, account: Account) -> bool {
-        self.owner == Some(account) || self.former_owners.contains(&account)
-    }
-
-    /// The ID of the operation that gives the current name, picture, timer or description, if `operation` would replace that.
-    pub fn setting(&self, operation: &Operation) -> Option<MessageId> {
-        match operation {
-            Operation::Name { .. } => self.name.as_ref().map(|one| one.0),
-            Operation::Picture { .. } => self.picture.map(|one| one.0),
-            Operation::Timer { .. } => self.timer.map(|one| one.0),
-            Operation::Description { .. } => self.description.as_ref().map(|one| one.0),
-            _ => None,
-        }
-    }
-
-    /// The current members, joined or invited, as the audience of a new message.
-    pub fn audience(&self) -> Audience {
-        self.members
-            .iter()
-            .map(|(account, one)| (*account, one.round))
-            .collect()
-    }
-
     /// Whether an account is the owner or has an appointment. It need not be a member.
     pub fn is_admin(&self, account: Account) -> bool {
-        self.owner == Some(account) || self.appointment(account).is_some()
-    }
-
-    /// The appointment that an admin's operations name as `under`.
-    pub fn appointment(&self, account: Account) -> Option<MessageId> {
-        self.appointments
-            .iter()
-            .filter(|(_, admin)| **admin == account)
-            // An `appoint` is preferred, because it outlasts a handover that loses to another.
-            .min_by_key(|(id, _)| self.handovers.contains(id))
-            .map(|(id, _)| *id)
-    }
-
-    /// The operations that end an admin's appointments. They keep what decides the current members and
-    /// settings, and void the admin's other operations, including any that have not arrived here.
-    pub fn dismissals(&self, admin: Account) -> Vec<Operation> {
-        let decided = self
-            .members
-            .values()
-            .chain(self.former.values())
-            .filter(|one| one.by == admin);
-        let settings = [
-            self.name.as_ref().map(|one| one.0),
-            self.picture.map(|one| one.0),
-            self.timer.map(|one| one.0),
-            self.description.as_ref().map(|one| one.0),
-        ];
-        let keep: BTreeSet<_> = decided
-            .map(|one| one.operation)
-            .chain(settings.into_iter().flatten())
-            .collect();
-        let theirs = self
-            .appointments
-            .iter()
-            .filter(|(_, account)| **account == admin);
-        theirs
-            .map(|(id, _)| Operation::Dismiss {
-                appointment: *id,
-                keep: keep.iter().copied().collect(),
-            })
-            .collect()
+        self.owner == Some(account) || self.appointments.values().any(|admin| *admin == account)
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     chat::{Batch, DirectMessage, MessageId},
     details::{Details, MAX_TIMER},
     encoding,
-    group::Update,
+    group::StoredOperations,
     invitation::Ticket,
     request::Request,
 };
@@ -31,8 +31,9 @@ pub struct More {
     /// The details of those, and of the batch's messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub details: Vec<(MessageId, Details)>,
+    /// Only read, from envelopes that version 0.5 has sent to the user's own account.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub groups: Vec<Update>,
+    pub groups: Vec<StoredOperations>,
     /// Only between the user's devices.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conversations: Vec<(Peer, Shared)>,

@@ -78,8 +78,6 @@ pub enum AccountProblem {
     RestoredKey,
     /// It was restored as a new device, and encrypts nothing yet.
     Restored,
-    /// Messages to groups wait, because their rosters may lack removals.
-    GroupsWaiting,
     /// A later revocation keeps a restored device from reading the vault.
     VaultLocked,
     /// This device has neither the friend list nor the keys to the user's friends-only posts.
@@ -119,7 +117,6 @@ pub fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError
         Reason::RestoredKey => AccountProblem::RestoredKey,
         Reason::Restored => AccountProblem::Restored,
         Reason::Copied => AccountProblem::Copied,
-        Reason::Groups => AccountProblem::GroupsWaiting,
     });
     let reader = home.store().read()?;
     let private = reader.private()?;

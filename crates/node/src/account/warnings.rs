@@ -57,10 +57,6 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
              posts stay on this computer until your node has caught up; leave it running (`ourspace`). If \
              you are sure that nothing is missing, run `ourspace held resume`"
         }
-        AccountProblem::GroupsWaiting => {
-            "your groups may have removed members since this data directory was saved, so your messages to \
-             them wait; check their members, and run `ourspace held resume`"
-        }
         AccountProblem::VaultLocked => {
             "a device was revoked after this data directory was saved, so it cannot read your later friends, \
              groups and friends-only posts yet; run `ourspace device renew`"

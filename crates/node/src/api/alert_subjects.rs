@@ -1,12 +1,10 @@
 //! Whom a push message is about.
-
-use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::tox::Peer;
 
 use super::{Node, Snapshot};
 use crate::{
     hosting::alert_subject::{Subject, tag},
-    messages::{ChatStatus, MessageError, hints},
+    messages::{ChatStatus, MessageError},
     reading::read::ReadError,
 };
 
@@ -16,7 +14,7 @@ impl Snapshot<'_> {
         let private = self.reader.private()?;
         Ok(match private.resolve(peer)? {
             Peer::Account(account) => Some(tag(&account.0)),
-            Peer::Group(id) => hints::group_key(private, GroupId(id))?.map(|key| tag(&key.0)),
+            Peer::Group(id) => Some(tag(&id)),
             Peer::Tox(_) => None,
         })
     }

@@ -1,53 +1,168 @@
 //! Group chats.
 
-use ourspace_e2ee::group::{Body, Entry, Link, Operation};
-use ourspace_protocol::{account::Account, tox::Peer};
+use ourspace_e2ee::group::GroupId;
+use ourspace_protocol::{account::Account, limits::CLOCK_SKEW, time::Millis, tox::Peer};
+use ourspace_store::ChangeScope;
 
-use super::{FollowOptions, FollowTarget, FollowsError, Snapshot, Wake};
+use super::{Chats, FollowOptions, FollowTarget, FollowsError, Snapshot};
 use crate::{
-    handle::Chats,
-    hosting::client::{self, Host},
-    messages::{
-        ChatChange, ChatError, ChatState, ChatView, contacts,
-        groups::{Group, manage},
+    communities::{
+        CommunityError, Decision,
+        editor::Editor,
+        groups::{entering, messages},
+        membership,
     },
+    home::held::Scope,
+    identity::Identity,
+    messages::{ChatChange, ChatError, ChatState, ChatView, groups::Group, shrink},
     payments::names::LookupError,
+    people::friends::FriendError,
+    publishing::clearance::Clearance,
     reading::read::ReadError,
+    waiting::{self, Action},
 };
 
 /// Methods fail with a [`ChatError`], and change nothing then.
 impl Chats<'_> {
     /// Creates a group that the user owns, and invites its members.
     pub fn create(self, name: &str, members: &[Account]) -> Result<ChatView, ChatError> {
-        contacts::refresh(self.0.home(), self.0.account(), self.0.now())?;
-        let id = self.0.messages().write(|writer| {
-            manage::edit(
-                self.0.home(),
-                writer,
-                Group::default(),
-                self.0.now(),
-                |editor| editor.create(name, members),
-            )
-        })?;
-        self.chat_changed(id.peer())
+        let identity = Identity::load(self.0.home()).map_err(FriendError::from)?;
+        let now = self.0.safe_time();
+        let created = self
+            .0
+            .communities()
+            .write(|writer| Ok(Editor::create_group(writer, &identity, name, members, now)?.id));
+        self.0
+            .snapshot()?
+            .chat(created.map_err(CommunityError::of_chat)?.peer())
     }
 
-    /// Applies changes to a group, all or none of them.
-    pub fn change(self, id: Peer, mut changes: Vec<ChatChange>) -> Result<ChatView, ChatError> {
-        for change in &mut changes {
-            if let ChatChange::Picture(image) = change
-                && !image.is_empty()
-            {
-                *image = manage::shrink(std::mem::take(image))?;
+    /// Applies changes to a group. A removal, a dismissal and an admin's departure wait at the gate if no holder answers.
+    pub fn change(self, id: Peer, changes: Vec<ChatChange>) -> Result<ChatView, ChatError> {
+        let own = self.0.account();
+        let mut gated = Vec::new();
+        let mut edits = Vec::new();
+        for change in changes {
+            match change {
+                ChatChange::Join => self.answer(id, true)?,
+                ChatChange::Leave => gated.push(Action::Leave),
+                ChatChange::Remove(account) if account == own => gated.push(Action::Leave),
+                ChatChange::Remove(account) => gated.push(Action::Decide(Decision::Ban {
+                    account,
+                    erase: false,
+                })),
+                ChatChange::Admin(account, false) => {
+                    gated.push(Action::Decide(Decision::Dismiss(account)))
+                }
+                ChatChange::Picture(image) if !image.is_empty() => {
+                    edits.push(ChatChange::Picture(shrink(image)?))
+                }
+                change => edits.push(change),
             }
         }
-        self.0.messages().write(|writer| {
-            let group = Group::load(writer.private(), id)?.ok_or(ChatError::Unknown)?;
-            manage::edit(self.0.home(), writer, group, self.0.now(), |editor| {
-                changes.into_iter().try_for_each(|one| editor.change(one))
-            })
-        })?;
-        self.chat_changed(id)
+        if !edits.is_empty() {
+            self.edit(id, |editor| {
+                edits.into_iter().try_for_each(|one| {
+                    waiting::take_back(editor, &one)?;
+                    editor.change_group(one)
+                })
+            })?;
+        }
+        for action in gated {
+            let group = self.load(id)?;
+            match group.check_joined(own) {
+                Err(_) if action == Action::Leave => self.answer(id, false)?,
+                checked => {
+                    checked?;
+                    let sent = self
+                        .0
+                        .gate()
+                        .submit(Scope::Community(group.id), action, None);
+                    sent.map_err(CommunityError::of_chat)?;
+                }
+            }
+        }
+        self.0.snapshot()?.chat(id)
+    }
+
+    fn load(self, id: Peer) -> Result<Group, ChatError> {
+        Group::load(self.0.home().store().read()?.private()?, id)?.ok_or(ChatError::Unknown)
+    }
+
+    /// Signs entries in a group that the user is in.
+    pub(crate) fn edit(
+        self,
+        id: Peer,
+        job: impl FnOnce(&mut Editor<'_, '_>) -> Result<(), CommunityError>,
+    ) -> Result<(), ChatError> {
+        let group = self.load(id)?;
+        group.check_joined(self.0.account())?;
+        self.0
+            .communities()
+            .edit(group.id, job)
+            .map_err(CommunityError::of_chat)
+    }
+
+    /// Accepts or declines an invitation.
+    fn answer(self, id: Peer, is_accepted: bool) -> Result<(), ChatError> {
+        let group = self.load(id)?;
+        if group.state != ChatState::Invited {
+            return if is_accepted {
+                group.check_joined(self.0.account())
+            } else {
+                Ok(())
+            };
+        }
+        let identity = Identity::load(self.0.home()).map_err(FriendError::from)?;
+        let now = self.0.safe_time();
+        let answered = self.0.communities().write(|writer| match is_accepted {
+            true => entering::accept(writer, identity.account, &group, now),
+            false => entering::decline(writer, &identity, group, now),
+        });
+        answered.map_err(CommunityError::of_chat)
+    }
+
+    /// Leaves a group, after the user's last messages.
+    pub(super) fn depart(self, clearance: Clearance) -> Result<(), CommunityError> {
+        self.0.communities().edit_with(clearance, |editor| {
+            if editor.is_member()? {
+                if !messages::unsealed(editor.ledger.writer.private(), editor.own, editor.id)?
+                    .is_empty()
+                {
+                    editor.send_messages(self.corrected_time())?;
+                }
+                editor.leave_group()?;
+            }
+            Ok(membership::end(
+                editor.ledger.writer,
+                editor.own,
+                editor.id,
+                ChatState::Left,
+                editor.ledger.now,
+            )?)
+        })
+    }
+
+    /// The peers' time, if this device's clock is wrong.
+    fn corrected_time(self) -> Option<Millis> {
+        self.0
+            .daemon()
+            .peer_time()
+            .filter(|time| time.abs_diff(self.0.now()) > CLOCK_SKEW)
+    }
+
+    /// Encrypts a group's queued messages, once a holder has answered. Returns whether that is done.
+    pub(crate) async fn send_queued(self, id: GroupId) -> Result<bool, CommunityError> {
+        if self.0.home().may_sign_unasked()?
+            && let Some(clearance) = self.0.gate().ask_to_write(id).await?
+        {
+            return self.0.communities().edit_with(clearance, |editor| {
+                editor.ledger.writer.set_scope(ChangeScope::People);
+                editor.send_messages(self.corrected_time())?;
+                Ok(messages::unsealed(editor.ledger.writer.private(), editor.own, id)?.is_empty())
+            });
+        }
+        Ok(false)
     }
 
     /// Follows the members of a group whom the user does not follow yet, and returns them. The follows are quiet,
@@ -68,44 +183,17 @@ impl Chats<'_> {
         Ok(new)
     }
 
-    /// The members of groups whose feeds are not followed yet. In a large group, only the inviter looks
-    /// a member up, and passes the record on.
+    /// The accounts that are due an invitation, and whose feeds are not followed yet.
     pub(super) fn new_chat_members(self) -> Result<Vec<Account>, ourspace_store::StoreError> {
         let reader = self.0.home().store().read()?;
         let mut new = Vec::new();
-        let follows = reader.follow_modes()?;
         for account in reader.private()?.chat_members()? {
             new.extend(
-                (!follows.quiet.contains(&account)
-                    && !follows.public.contains(&account)
-                    && !reader.denies_account(account)?)
-                .then_some(account),
+                (reader.follow(account)?.is_none() && !reader.denies_account(account)?)
+                    .then_some(account),
             );
         }
-        if !new.is_empty() {
-            let own = self.0.account();
-            // Nobody passes on the records of those who join by a link, except a mirror to its users.
-            let has_mirror = client::hosts(&reader)?.iter().any(Host::is_active);
-            for group in Group::all(reader.private()?)?
-                .iter()
-                .filter(|one| one.is_large())
-            {
-                new.retain(|account| {
-                    let roster = &group.roster;
-                    let has_used =
-                        |link: &Link| link.users.contains(account) || link.users.contains(&own);
-                    roster.members.get(account).is_none_or(|one| one.by == own)
-                        || !has_mirror && roster.links.values().any(has_used)
-                });
-            }
-        }
         Ok(new)
-    }
-
-    fn chat_changed(self, id: Peer) -> Result<ChatView, ChatError> {
-        self.0.daemon().wake(Wake::Changed);
-        self.0.refresh_clients();
-        self.0.snapshot()?.chat(id)
     }
 }
 
@@ -113,8 +201,8 @@ impl Snapshot<'_> {
     /// The groups that the user is in, was in or is invited to, by name.
     pub fn chats(&self) -> Result<Vec<ChatView>, ReadError> {
         let mut all = Group::all(self.reader.private()?)?;
-        all.retain(|one| !one.name().is_empty());
-        all.sort_by_cached_key(|one| one.name().to_lowercase());
+
+        all.sort_by_cached_key(|one| one.name.to_lowercase());
         all.iter()
             .map(|one| ChatView::new(&self.reader, self.own, self.now, one))
             .collect()
@@ -128,24 +216,10 @@ impl Snapshot<'_> {
 
     /// A group's picture, as WebP. It is empty if there is none.
     pub fn chat_picture(&self, id: Peer) -> Result<Vec<u8>, ChatError> {
-        let private = self.reader.private()?;
-        let picture = Group::load(private, id)?
+        Ok(Group::load(self.reader.private()?, id)?
             .ok_or(ChatError::Unknown)?
-            .roster
-            .picture;
-        let payload = picture
-            .map(|(id, _)| private.entry_payload(id))
-            .transpose()?
-            .flatten();
-        Ok(
-            match payload
-                .and_then(|payload| Entry::verify(&payload).ok())
-                .map(|entry| entry.content.body)
-            {
-                Some(Body::Operation(Operation::Picture { webp })) => webp,
-                _ => Vec::new(),
-            },
-        )
+            .picture
+            .0)
     }
 
     /// The members who have joined a group that the user is in, and whom the user neither follows, mutes nor blocks.

@@ -5,21 +5,20 @@ use std::io::{Read, Seek};
 use ourspace_e2ee::{
     chat::SMALL_FILE,
     details::{Details, Event, MAX_TIMER},
+    file::encrypted_size,
 };
-use ourspace_protocol::tox::Peer;
-use ourspace_store::ChangeScope;
-use ourspace_store::{MessageBody, Private, Stage, StoredMessage, Writer};
+use ourspace_protocol::{host::community::FILE_BYTES, tox::Peer};
+use ourspace_store::{ChangeScope, MessageBody, Private, Stage, StoredMessage, Writer};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Addressee, FileOptions, Snapshot};
 use crate::{
     handle::Messages,
-    home::changes::of_messages,
     messages::{
         ChatError, ChatStatus, MAX_TEXT, MessageError, MessageId, MessageView, changes,
         conversation, files,
-        groups::{Group, manage},
+        groups::{Group, delivery},
         history,
     },
 };
@@ -214,12 +213,6 @@ impl Messages<'_> {
                     .filter(|one| !matches!(one.body, MessageBody::Call(_)))
                     .ok_or(MessageError::NotFound)?;
             }
-            if stage.is_none()
-                && details.event.is_none()
-                && Group::load(private, to.peer)?.is_some_and(|group| group.only_appends())
-            {
-                writer.set_scope(ChangeScope::Append);
-            }
             match stage {
                 Some(stage) => writer.keep(stage)?,
                 None if details.forwarded => {}
@@ -230,19 +223,16 @@ impl Messages<'_> {
                 to.peer,
                 self.store_own(writer, to.peer, text, body, details)?,
             )?;
-            if message
-                .body
-                .file()
-                .is_some_and(|file| file.size > SMALL_FILE)
-            {
-                let members = Group::load(private, to.peer)?.unwrap_or_default().peers();
-                for account in members
-                    .into_iter()
-                    .chain(to.peer.account())
-                    .filter(|one| *one != self.0.account())
-                {
-                    private.put_pending_file(message.number, account, self.0.now())?;
+            let size = message.body.file().map_or(0, |file| file.size);
+            // A group's large file is pending until the user's mirror has it.
+            let awaited = match message.peer {
+                Peer::Group(_) => {
+                    Some(self.0.account()).filter(|_| encrypted_size(size) > FILE_BYTES)
                 }
+                peer => peer.account().filter(|_| size > SMALL_FILE),
+            };
+            if let Some(account) = awaited {
+                private.put_pending_file(message.number, account, self.0.now())?;
             }
             Ok(MessageView::new(
                 private,
@@ -262,7 +252,10 @@ impl Messages<'_> {
     ) -> Result<T, ChatError> {
         let peer = self.0.home().store().read()?.private()?.resolve(to.peer)?;
         if let Peer::Group(_) = peer {
-            self.write(|writer| of_messages(writer, || job(writer)))
+            self.write(|writer| {
+                writer.set_scope(ChangeScope::People);
+                job(writer)
+            })
         } else {
             self.with_contact(to, job)
         }
@@ -279,9 +272,7 @@ impl Messages<'_> {
         let private = writer.private();
         let now = self.0.now();
         if let Some(group) = Group::load(private, peer)? {
-            return manage::edit(self.0.home(), writer, group, now, |editor| {
-                editor.send(text, body, details)
-            });
+            return delivery::send(writer, self.0.account(), &group, (text, body), details, now);
         }
         if details.event.is_some() && peer.account().is_none() {
             return Err(ChatError::PlainTox);
@@ -383,6 +374,17 @@ impl Messages<'_> {
                     .ok_or(ChatError::Timer)
             })
             .transpose()?;
+        let group = Group::load(self.0.home().store().read()?.private()?, peer)?;
+        if let Some((group, seconds)) = group
+            .as_ref()
+            .zip(seconds)
+            .filter(|(group, seconds)| group.timer != *seconds)
+        {
+            self.0
+                .chats()
+                .edit(group.id.peer(), |editor| editor.set_timer(seconds))?;
+        }
+        let seconds = seconds.filter(|_| group.is_none());
         let job = |writer: &Writer<'_>| {
             let now = self.0.now();
             match &change.draft {
@@ -400,20 +402,11 @@ impl Messages<'_> {
             if change.pinned.or(change.archived).is_some() {
                 conversation::arrange(writer, peer, now, change.pinned, change.archived)?;
             }
-            match (seconds, Group::load(writer.private(), peer)?) {
-                (Some(seconds), Some(group)) if seconds == group.timer() => Ok(()),
-                (Some(seconds), None)
-                    if seconds == conversation::timer(writer.private(), peer)? =>
-                {
-                    Ok(())
+            match seconds {
+                Some(seconds) if seconds != conversation::timer(writer.private(), peer)? => {
+                    self.send_event(writer, peer, Event::Timer { seconds })
                 }
-                (Some(seconds), Some(group)) => {
-                    manage::edit(self.0.home(), writer, group, now, |editor| {
-                        editor.set_timer(seconds)
-                    })
-                }
-                (Some(seconds), None) => self.send_event(writer, peer, Event::Timer { seconds }),
-                (None, _) => Ok(()),
+                _ => Ok(()),
             }
         };
         match (seconds, change.muted.or(change.pinned).or(change.archived)) {

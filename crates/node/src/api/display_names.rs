@@ -118,7 +118,7 @@ impl Snapshot<'_> {
             }
             None => account == self.own,
         };
-        let is_fellow = self.shows_private && self.reader.private()?.is_chat_member(account)?;
+        let is_fellow = self.shows_private && self.reader.private()?.shares_a_group(account)?;
         let qualified = String::from_iter(
             name.graphemes(true)
                 .map(|one| emojis::get(one).map_or(one, emojis::Emoji::as_str)),

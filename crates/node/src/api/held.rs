@@ -45,7 +45,7 @@ const FOR_COMMUNITY: &str = "this device has yet to hear from a mirror or a memb
 /// What waits to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct HeldView {
-    /// Whether new posts or group messages wait until the node has caught up.
+    /// Whether new posts wait until the node has caught up.
     pub paused: bool,
     /// The items that may have been sent or canceled since the data directory was saved, and those that wait
     /// until this device has heard from a source.
@@ -348,7 +348,7 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
     Ok(match one {
         Held::Message(message) => {
             let name = match Group::load(private, message.peer)? {
-                Some(group) => group.name().to_owned(),
+                Some(group) => group.name,
                 None => view::name(reader, message.peer)?,
             };
             let to = if name.is_empty() {
@@ -388,11 +388,7 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
 
 fn send(writer: &Writer<'_>, one: Held, now: Millis) -> Result<(), HeldError> {
     match one {
-        Held::Message(message) => {
-            writer.private().release_message(&message)?;
-            // A group's queue may have dropped the message meanwhile.
-            writer.private().queue_entry(message.id, None, now)?;
-        }
+        Held::Message(message) => writer.private().release_message(&message)?,
         Held::CrossPost(mut copy) => {
             copy.state.held = false;
             copy.due = Some(0);

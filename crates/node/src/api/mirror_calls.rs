@@ -5,7 +5,6 @@ use std::time::Duration;
 use ourspace_protocol::host::{
     Blob, Refusal,
     call::{AnonymousCall, Reply, SignedCall},
-    invitation::Watch,
 };
 
 use super::Node;
@@ -118,16 +117,5 @@ impl Mirror<'_> {
             }
             _ => Err(Refusal::NotPaired.into()),
         }
-    }
-
-    /// On a mirror: for each watch, the encoded reply if one of its links has changed.
-    ///
-    /// # Errors
-    /// [`HostError`] if the store cannot be read.
-    pub fn serve_watches(self, watches: &[Vec<Watch>]) -> Result<Vec<Option<Vec<u8>>>> {
-        let replies = calls::changed(self.0.home(), watches)?.into_iter();
-        Ok(replies
-            .map(|reply| serde_json::to_vec(&reply?).ok())
-            .collect())
     }
 }

@@ -20,11 +20,14 @@ use super::{Node, TimelineOptions, Wake, timeline_options};
 use crate::{
     communities::membership,
     identity::device_trust::OwnDevices,
-    people::friends::{
-        DefaultAudience, FriendError, default_audience,
-        preferences::{self, Values},
+    people::{
+        events::answered,
+        friends::{
+            DefaultAudience, FriendError, default_audience,
+            preferences::{self, Values},
+        },
+        links,
     },
-    people::{events::answered, links},
     publishing::mailbox::DEMO_SETTING,
     sync::{
         internal_follows::{self, AUTOMATIC},
@@ -236,9 +239,9 @@ impl Node {
             }
             (answered::PREFERENCE, _) if let Some(value) = value => store
                 .write(|writer| answered::apply_shared(writer.private(), subject, value, now))?,
-            (membership::PREFERENCE, _) => {
-                store.write(|writer| membership::apply_shared(writer, subject, value, now))?
-            }
+            (membership::PREFERENCE, _) => store.write(|writer| {
+                membership::apply_shared(writer, self.account(), subject, value, now)
+            })?,
             (default_audience::PREFERENCE, _)
                 if let Some(audience) = value.and_then(DefaultAudience::named) =>
             {

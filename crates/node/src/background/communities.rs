@@ -48,12 +48,17 @@ impl Node {
         let mut running: BTreeMap<String, watch::Sender<Holder>> = BTreeMap::new();
         loop {
             let holders = self.run_job(|node| {
-                node.communities().maintain_all()?;
-                node.communities().subscriptions()
+                let is_waiting = node.communities().maintain_all()?;
+                node.communities()
+                    .subscriptions()
+                    .map(|all| (all, is_waiting))
             });
             let holders = holders.await;
             watcher.retry_if(holders.is_none());
-            if let Some(holders) = holders {
+            if let Some((holders, is_waiting)) = holders {
+                if is_waiting {
+                    watcher.wake_in(LIST_INTERVAL);
+                }
                 running.retain(|peer, _| holders.contains_key(peer));
                 for (peer, holder) in holders {
                     let sender = running.entry(peer).or_insert_with(|| {

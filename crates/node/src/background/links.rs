@@ -6,12 +6,14 @@ use std::{
     time::Duration,
 };
 
-use futures::{
-    FutureExt as _, StreamExt as _,
-    future::{Fuse, FusedFuture as _},
-    stream::FuturesUnordered,
+use futures::{StreamExt as _, stream::FuturesUnordered};
+use ourspace_protocol::{
+    backoff::Backoff,
+    host::{
+        community::{self, Subscription},
+        invitation::Version,
+    },
 };
-use ourspace_protocol::backoff::Backoff;
 use tokio::time::sleep;
 
 use super::run_offloaded;
@@ -52,9 +54,8 @@ impl Node {
         let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
         let mut versions = BTreeMap::new();
         let mut failures = 0;
-        // The open watch, and its links. It stays open while this device's own changes are sent.
-        let mut watch = Fuse::terminated();
-        let mut watched_ids = Vec::new();
+        // The stream of versions, and its links.
+        let mut stream = None;
         loop {
             let node = Arc::clone(self);
             let id = peer.to_owned();
@@ -71,28 +72,30 @@ impl Node {
             };
             versions.clear();
             let ids = Vec::from_iter(watched.links.iter().map(|one| one.id));
-            if !ids.is_empty() && (watch.is_terminated() || ids != watched_ids) {
-                let node = Arc::clone(self);
-                let call = async move { node.invitations().watch(watched).await };
-                watch = Box::pin(run_offloaded(call)).fuse();
-                watched_ids = ids;
+            stream.take_if(|(_, old)| *old != ids);
+            if stream.is_none() && !ids.is_empty() {
+                let request = community::encode(&Subscription::Links(ids.clone()));
+                stream = Some((self.daemon().subscribe(watched.mirror, request).await, ids));
             }
+            let Some((frames, ids)) = &mut stream else {
+                watcher.wait().await;
+                continue;
+            };
             tokio::select! {
                 () = watcher.wait() => {}
-                changed = &mut watch, if !watch.is_terminated() => {
-                    match changed {
-                        Some(changed) => {
-                            versions = changed;
-                            failures = 0;
-                            watcher.retry_if(true);
-                            watcher.wait().await;
-                        }
-                        None => {
-                            sleep(RETRY.delay(failures)).await;
-                            failures += 1;
-                        }
+                frame = frames.recv() => match frame.and_then(|frame| community::decode::<Vec<Version>>(&frame)) {
+                    Some(current) => {
+                        versions.extend(ids.iter().copied().zip(current));
+                        failures = 0;
+                        watcher.retry_if(true);
+                        watcher.wait().await;
                     }
-                }
+                    None => {
+                        stream = None;
+                        sleep(RETRY.delay(failures)).await;
+                        failures += 1;
+                    }
+                },
             }
         }
     }

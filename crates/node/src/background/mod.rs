@@ -96,7 +96,11 @@ impl Node {
                     );
                 }
                 BackgroundCheck::Drafts => {
-                    tokio::join!(self.watch_drafts(), self.watch_waiting());
+                    tokio::join!(
+                        self.watch_drafts(),
+                        self.watch_waiting(),
+                        self.watch_group_messages()
+                    );
                 }
                 BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
                 BackgroundCheck::Names => self.watch_names(events.hear()).await,

@@ -4,13 +4,17 @@ use std::cell::Cell;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, Community, Content, Entry, MAX_LISTED, Posting, Presence},
+    community::{Body, Community, Content, Entry, Keyring, MAX_LISTED, Posting, Presence},
     group::{GroupId, MAX_NAME, NAME_CHARS},
-    post::FileKeys,
+    post::{Avatar, FileKeys},
 };
 use ourspace_protocol::{
     account::Account,
-    feed::{clean, model::Kind, state::FeedState as _},
+    feed::{
+        clean,
+        model::{Kind, canonical},
+        state::FeedState as _,
+    },
     time::Millis,
 };
 use ourspace_store::{EntryKind, Selection, Writer};
@@ -28,8 +32,6 @@ use crate::{
     identity::Identity,
     publishing::clearance::{Clearance, Heard},
 };
-use ourspace_e2ee::post::Avatar;
-use ourspace_protocol::feed::model::canonical;
 
 /// An item below this size leaves room for an image in its entry.
 const SHORT_ITEM_BYTES: usize = 16_000;
@@ -116,6 +118,15 @@ impl<'t, 'w> Editor<'t, 'w> {
         Ok(&reader.ok_or(CommunityError::NotFound)?.membership)
     }
 
+    pub(super) fn keyring(&self) -> Result<&Keyring> {
+        Ok(self
+            .ledger
+            .reader
+            .as_ref()
+            .ok_or(CommunityError::NotFound)?
+            .keyring())
+    }
+
     pub(super) fn own_name(&self) -> Result<Option<String>> {
         let profile = self.ledger.writer.feed(self.own)?.profile()?;
         Ok(clean::line(&profile.display_name.value, MAX_NAME))
@@ -133,13 +144,20 @@ impl<'t, 'w> Editor<'t, 'w> {
     }
 
     /// The user's image, for an entry that joins, and for their first short item after it has changed.
-    fn avatar_for(&self, body: &Body) -> Result<Option<Avatar>> {
+    pub(super) fn avatar_for(&self, body: &Body) -> Result<Option<Avatar>> {
         let private = self.ledger.writer.private();
         let Some((webp, written)) = private.avatar(self.own)? else {
             return Ok(None);
         };
         match body {
+            Body::MemberKey {
+                prekey: Some(prekey),
+                ..
+            } if prekey.serial > 0 => return Ok(None),
             Body::Member { .. } | Body::MemberKey { .. } => {}
+            Body::Message(_) if self.membership()?.sent_avatar != written => {
+                Membership::update(private, self.ledger.row.id, |one| one.sent_avatar = written)?;
+            }
             Body::Item { item }
                 if item.kind.is_post()
                     && canonical(item).len() < SHORT_ITEM_BYTES

@@ -6,7 +6,7 @@ use ourspace_store::StoreError;
 use crate::{
     home::HomeError,
     identity::IdentityError,
-    messages::ChatError,
+    messages::{ChatError, MessageError},
     people::friends::FriendError,
     publishing::{attach::AttachError, publish::PublishError},
     reading::read::ReadError,
@@ -107,6 +107,20 @@ from_publishing!(
     ourspace_e2ee::Invalid,
     ourspace_protocol::feed::state::StateError
 );
+
+impl CommunityError {
+    /// The same error in a group's words.
+    pub(crate) fn of_chat(self) -> ChatError {
+        match self {
+            Self::Chat(error) => error,
+            Self::NotFound | Self::Banned | Self::NotAdmitted => ChatError::NotInGroup,
+            Self::NotSynced | Self::NoHistory | Self::NoKey => ChatError::NotSynced,
+            Self::NotModerator => ChatError::NotAdmin,
+            Self::NotSenior => ChatError::NotOwner,
+            error => ChatError::Message(MessageError::Publish(error.into())),
+        }
+    }
+}
 
 impl From<CommunityError> for PublishError {
     fn from(error: CommunityError) -> Self {

@@ -16,7 +16,10 @@ use ourspace_store::{
     CommunityRow, Private, PrivateItem, PrivateNotice, Selection, StoreError, StoredEntry, Writer,
 };
 
-use super::membership::{Membership, NotificationLevel};
+use super::{
+    membership::{Membership, NotificationLevel},
+    secrets::Secrets,
+};
 use crate::people::friends::items::{files, reason};
 
 /// The reason of a notification about any new post.
@@ -105,9 +108,34 @@ pub(crate) fn held(private: Private<'_>, row: &CommunityRow) -> Result<Vec<Entry
 pub(crate) struct Reader {
     pub(crate) own: Account,
     pub(crate) membership: Membership,
+    /// Only in a group.
+    pub(crate) secrets: Option<Secrets>,
 }
 
 impl Reader {
+    pub(crate) fn load(
+        private: Private<'_>,
+        own: Account,
+        membership: Membership,
+    ) -> Result<Self, StoreError> {
+        let secrets = membership
+            .shared
+            .is_group
+            .then(|| Secrets::load(private, membership.id));
+        Ok(Self {
+            own,
+            secrets: secrets.transpose()?,
+            membership,
+        })
+    }
+
+    /// All keys that this device has. In a group, the membership has only those of the settings.
+    pub(crate) fn keyring(&self) -> &Keyring {
+        self.secrets
+            .as_ref()
+            .map_or(&self.membership.keys.keyring, |secrets| &secrets.keyring)
+    }
+
     /// Shows, replaces or hides an item. A held one is shown only to its author.
     pub(crate) fn refresh(
         &self,
@@ -116,6 +144,9 @@ impl Reader {
         post: PostId,
         now: Millis,
     ) -> Result<(), StoreError> {
+        if self.membership.shared.is_group {
+            return Ok(());
+        }
         let private = writer.private();
         let old = private.item(post)?;
         // An author who reuses an ID must not move an encrypted thread into a community.
@@ -224,7 +255,7 @@ pub(crate) fn refresh_author(
     for mut membership in Membership::all(private)? {
         let row = private.add_community(membership.id)?;
         membership.shared.notifications = NotificationLevel::Off;
-        let reader = Reader { own, membership };
+        let reader = Reader::load(private, own, membership)?;
         let all = Selection::Author(author, 0..=MAX_MILLIS);
         for one in private.community_entries(&row, &all, usize::MAX)? {
             if let Some(header) = one.entry.content.body.header() {

@@ -43,7 +43,9 @@ impl Editor<'_, '_> {
 
     /// In a private community, encrypts an item, a setting or the user's name. Other entries lose that name.
     pub(super) fn seal(&mut self, mut content: Content, files: &FileKeys) -> Result<Content> {
-        if self.graph().is_none() {
+        // In a group, newcomers could not decrypt the names in earlier `member_key` entries.
+        let is_plain = matches!(content.body, Body::MemberKey { .. }) && self.ledger.is_group();
+        if self.graph().is_none() || is_plain {
             return Ok(content);
         } else if content.body.is_item() || content.body.is_setting() {
             self.need(Heard::Removals);
@@ -51,9 +53,14 @@ impl Editor<'_, '_> {
             (content.name, content.avatar) = (None, None);
             return Ok(content);
         }
-        let key = self.current_key()?;
-        let keyring = &self.membership()?.keys.keyring;
-        let sealed = keyring.seal(key, self.own, content, files, &mut attach::rng()?);
+        let mut keys = vec![self.current_key()?];
+        keys.extend(
+            self.key_of_edited(&content.body)?
+                .filter(|key| !keys.contains(key)),
+        );
+        let sealed = self
+            .keyring()?
+            .seal(&keys, self.own, content, files, &mut attach::rng()?);
         sealed.ok_or(CommunityError::NoKey)
     }
 
@@ -78,6 +85,8 @@ impl Editor<'_, '_> {
     pub(crate) fn publish_key(&mut self) -> Result<()> {
         if self.graph().is_none() {
             return Ok(());
+        } else if self.ledger.is_group() {
+            return self.publish_prekey();
         }
         let body = Body::member_key(self.device_key()?);
         let own = self
@@ -94,6 +103,9 @@ impl Editor<'_, '_> {
 
     /// The entry that publishes this device's key. A newcomer signs one before it may read the state, and gets it back with the log.
     pub(crate) fn introduction(&mut self) -> Result<Vec<u8>> {
+        if self.membership()?.shared.is_group {
+            return self.prekey_entry();
+        }
         let body = Body::member_key(self.device_key()?);
         let mut content = self.membership()?.content(body);
         // Moderators have to know who asks, and an applicant has no key. The name is that of their public profile.
@@ -137,18 +149,31 @@ impl Editor<'_, '_> {
                 });
             }
         }
+        let added = self
+            .state()?
+            .invited()
+            .remove(&self.own)
+            .map(|(salt, _)| salt);
+        if let Some(salt) = added.filter(|salt| all.iter().all(|one| one.salt != Some(*salt))) {
+            all.push(Content {
+                salt: Some(salt),
+                ..Content::new(self.id, Body::Leave {})
+            });
+        }
         self.sign(all)
     }
-
     pub(super) fn member_key_entries(&self) -> Result<Vec<Entry>> {
         let all = self.ledger.select(&Selection::MemberKeys)?;
         Ok(all.into_iter().map(|one| one.entry).collect())
     }
 
     fn roster(&mut self) -> Result<Roster> {
-        let own = Recipient {
-            key: self.device_key()?,
-            xwing: None,
+        let own = match self.ledger.is_group() {
+            true => self.prekey()?.0,
+            false => Recipient {
+                key: self.device_key()?,
+                xwing: None,
+            },
         };
         Ok(self.state()?.roster(&self.member_key_entries()?, &own))
     }
@@ -184,12 +209,7 @@ impl Editor<'_, '_> {
 
     /// Gives one of this device's keys to some recipients.
     pub(super) fn grant(&mut self, id: KeyId, recipients: &[Recipient]) -> Result<()> {
-        let key = self
-            .membership()?
-            .keys
-            .keyring
-            .get(id)
-            .ok_or(CommunityError::NoKey)?;
+        let key = self.keyring()?.get(id).ok_or(CommunityError::NoKey)?;
         self.sign_as_member(share(id, key, self.psk()?, recipients, &mut attach::rng()?))
     }
 
@@ -202,7 +222,7 @@ impl Editor<'_, '_> {
         let key = rng.key();
         let content = self
             .membership()?
-            .content(self.private_graph()?.new_key(&key, roster)?);
+            .content(self.private_graph()?.new_key(&key, roster, recipients)?);
         let new = self.signed(content, &FileKeys::new())?;
         self.sign_as_member(share(new.entry.id, &key, self.psk()?, recipients, &mut rng))?;
         // This device opens its own slot.
@@ -215,13 +235,11 @@ impl Editor<'_, '_> {
             return Ok(key);
         }
         let roster = self.roster()?;
+        for (key, recipients) in self.keyring()?.owed(self.private_graph()?, &roster) {
+            self.grant(key, &recipients)?;
+        }
         for _ in 0..MAX_PLANS {
-            match self
-                .membership()?
-                .keys
-                .keyring
-                .plan(self.private_graph()?, &roster)
-            {
+            match self.keyring()?.plan(self.private_graph()?, &roster) {
                 Plan::Use(key) => return self.settle_on(key).map(|()| key),
                 Plan::Share(key, recipients) => self.grant(key, &recipients)?,
                 Plan::Replace(recipients) => self.replace_key(&roster, &recipients)?,
@@ -231,12 +249,9 @@ impl Editor<'_, '_> {
     }
 
     fn settle_on(&mut self, key: KeyId) -> Result<()> {
-        let history = self
-            .membership()?
-            .keys
-            .keyring
-            .history(self.private_graph()?, key)?;
+        let history = self.keyring()?.history(self.private_graph()?, key)?;
         self.sign_as_member(history)?;
+        self.share_settings()?;
         let ready = Some((self.fingerprint()?, key));
         self.ledger.change_membership(|one| {
             one.keys.ready = ready;
@@ -274,9 +289,11 @@ impl Editor<'_, '_> {
         }
         let roster = self.roster()?;
         let graph = self.private_graph()?;
-        let keyring = &self.membership()?.keys.keyring;
+        let keyring = self.keyring()?;
         if let Plan::Use(key) = keyring.plan(graph, &roster)
             && keyring.history(graph, key)?.is_empty()
+            && keyring.owed(graph, &roster).is_empty()
+            && self.unshared_settings()?.is_empty()
         {
             return self.settle_on(key).map(|()| false);
         }

@@ -1,5 +1,7 @@
 //! Stores the entries of a community that count, and judges them again when its state changes (spec 19.6).
 
+mod links;
+mod restore;
 mod state_cache;
 mod unlock;
 
@@ -21,13 +23,11 @@ use ourspace_store::{
     CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry, Writer,
 };
 
-pub(crate) use self::state_cache::state;
+pub(crate) use self::{links::uses, restore::after_restore, state_cache::state};
 use super::{
     items::{self, Reader},
-    membership::{Backfill, Membership},
-    progress::HolderState,
+    membership::Membership,
 };
-use crate::people::links::ManagedLink;
 
 type Result<T> = std::result::Result<T, StoreError>;
 
@@ -37,8 +37,9 @@ pub(crate) const MAX_BYTES: u64 = if IN_BROWSER {
 } else {
     4_000_000_000
 };
-/// The most entries of one author that are dated in one hour, and the most bytes of all.
+/// The most entries of one author that are dated in one hour, in a community and in a group, and the most bytes of all.
 const HOURLY_ENTRIES: usize = 300;
+const HOURLY_GROUP_ENTRIES: usize = 3_600;
 const AUTHOR_BYTES: u64 = 32_000_000;
 /// The most entries that a member who is no moderator has in the state, in a public community and in a private one.
 const MEMBER_STATE_ENTRIES: [usize; 2] = [50, 2_000];
@@ -88,25 +89,6 @@ pub(crate) fn state_entries(private: Private<'_>, row: &CommunityRow) -> Result<
 /// How far ahead of this device's clock a holder's is believed to be: 30 days.
 const MAX_HOLDER_LEAD: Millis = 30 * 24 * HOUR;
 
-/// Brings the memberships of a restored backup in step with its entries. A mirror's increments have only the
-/// memberships, so a moderator must not take the entries for the whole history.
-pub(crate) fn after_restore(writer: &Writer<'_>, own: Account, now: Millis) -> Result<()> {
-    let holders = writer.private().documents::<HolderState>()?;
-    for membership in Membership::all(writer.private())? {
-        let is_behind = writer.private().add_community(membership.id)?.sum == 0
-            || holders
-                .iter()
-                .any(|one| one.progress.contains_key(&membership.id));
-        if let Some(mut ledger) =
-            Ledger::open(writer, own, membership.id, now)?.filter(|_| is_behind)
-        {
-            ledger.change_membership(|one| one.backfill = Some(Backfill::default()))?;
-            ledger.unlock_all()?;
-        }
-    }
-    Ok(())
-}
-
 /// One community within a transaction.
 pub(crate) struct Ledger<'t, 'w> {
     pub(crate) writer: &'t Writer<'w>,
@@ -137,7 +119,9 @@ impl<'t, 'w> Ledger<'t, 'w> {
         Ok(Some(Self {
             writer,
             state: state(private, &row)?,
-            reader: Membership::load(private, id)?.map(|membership| Reader { own, membership }),
+            reader: Membership::load(private, id)?
+                .map(|membership| Reader::load(private, own, membership))
+                .transpose()?,
             now,
             holder_time: 0,
             has_space: row.bytes < MAX_BYTES,
@@ -156,6 +140,10 @@ impl<'t, 'w> Ledger<'t, 'w> {
         private.count_community_entries(&self.row, selection)
     }
 
+    pub(crate) fn is_group(&self) -> bool {
+        self.state.as_deref().is_some_and(Community::is_group)
+    }
+
     /// Changes the user's membership, here and in the store.
     pub(crate) fn change_membership(&mut self, change: impl FnOnce(&mut Membership)) -> Result<()> {
         let Some(reader) = &mut self.reader else {
@@ -169,6 +157,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
 
     /// Stores the entries that count. Returns why one of the others was not stored.
     pub(crate) fn receive(&mut self, batch: Vec<Signed>) -> Result<Option<Rejection>> {
+        let has_only_messages = batch.iter().all(|one| one.entry.post().is_some());
         let (state, rest): (Vec<_>, Vec<_>) = batch
             .into_iter()
             .partition(|one| one.entry.content.body.is_state());
@@ -178,6 +167,10 @@ impl<'t, 'w> Ledger<'t, 'w> {
         }
         for one in &rest {
             rejection = self.receive_one(one)?.or(rejection);
+        }
+        self.expire_messages()?;
+        if !has_only_messages {
+            self.describe_group()?;
         }
         Ok(rejection)
     }
@@ -197,11 +190,17 @@ impl<'t, 'w> Ledger<'t, 'w> {
     fn receive_state(&mut self, batch: &[Signed]) -> Result<Option<Rejection>> {
         let private = self.writer.private();
         let mut all = state_entries(private, &self.row)?;
+        let is_barred = |one: &&Signed| {
+            self.state
+                .as_ref()
+                .is_some_and(|state| state.bars(&one.entry))
+        };
+        let (barred, batch): (Vec<_>, Vec<_>) = batch.iter().partition(is_barred);
         all.extend(batch.iter().map(|one| one.entry.clone()));
         let Some(trial) = Community::of(self.row.id, &all) else {
             return Ok(Some(Rejection::Refused));
         };
-        let mut rejection = None;
+        let mut rejection = barred.first().map(|_| Rejection::Refused);
         let mut has_changed = false;
         for one in batch {
             let entry = &one.entry;
@@ -253,7 +252,9 @@ impl<'t, 'w> Ledger<'t, 'w> {
             // Erasing a stored item is always possible, and frees space.
             EntryKind::Erasure if !related.is_empty() && !is_erased => None,
             // The erasure is on its way to the sender.
-            EntryKind::Post | EntryKind::Reaction if is_erased => return Ok(None),
+            EntryKind::Post | EntryKind::Reaction | EntryKind::Message if is_erased => {
+                return Ok(None);
+            }
             EntryKind::MemberKey
                 if verdict == Verdict::Held
                     && self.count(&Selection::Requests)? >= MAX_REQUESTS =>
@@ -277,7 +278,11 @@ impl<'t, 'w> Ledger<'t, 'w> {
             Body::Use { .. } | Body::MemberKey { .. } => 0,
             _ => entry.date,
         };
-        let limit = self.now.saturating_add(MAX_HOLDER_LEAD);
+        // A conversation is in order of arrival, so a date far ahead gains nothing.
+        let limit = match self.is_group() {
+            true => Millis::MAX,
+            false => self.now.saturating_add(MAX_HOLDER_LEAD),
+        };
         let now = self.holder_time.clamp(self.now, limit);
         Ok(if latest > now.saturating_add(CLOCK_SKEW) {
             Some(Rejection::Future)
@@ -300,9 +305,14 @@ impl<'t, 'w> Ledger<'t, 'w> {
 
     /// Keeps the earliest entries of an author's hour, so that all nodes keep the same ones of a flood.
     fn make_place(&self, entry: &Entry) -> Result<bool> {
+        let limit = if self.is_group() {
+            HOURLY_GROUP_ENTRIES
+        } else {
+            HOURLY_ENTRIES
+        };
         let start = entry.date / HOUR * HOUR;
         let hour = Selection::Author(entry.author, start..=start + HOUR - 1);
-        if EntryKind::of(entry) == EntryKind::Erasure || self.count(&hour)? < HOURLY_ENTRIES {
+        if EntryKind::of(entry) == EntryKind::Erasure || self.count(&hour)? < limit {
             return Ok(true);
         }
         let mut all = self.select(&hour)?;
@@ -312,7 +322,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
                 EntryKind::State | EntryKind::Erasure
             )
         });
-        let Some(StoredEntry { entry: last, .. }) = all.get(HOURLY_ENTRIES - 1) else {
+        let Some(StoredEntry { entry: last, .. }) = all.get(limit - 1) else {
             return Ok(true);
         };
         let is_earlier = !self.is_local && (entry.date, entry.id) < (last.date, last.id);
@@ -338,7 +348,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let Some(reader) = &self.reader else {
             return Ok(());
         };
-        match reader.membership.keys.keyring.open(entry.clone()) {
+        match reader.keyring().open(entry.clone()) {
             Ok(Some(opened)) => reader.note_author(self.writer, &opened.entry, self.now),
             _ => Ok(()),
         }
@@ -359,6 +369,9 @@ impl<'t, 'w> Ledger<'t, 'w> {
             self.writer.outdate_backups()?;
         }
         self.note_if_locked(entry)?;
+        if verdict == Verdict::Shown {
+            self.show_message(entry)?;
+        }
         self.refresh(post)
     }
 
@@ -407,38 +420,6 @@ impl<'t, 'w> Ledger<'t, 'w> {
         } else {
             Ok(())
         }
-    }
-
-    /// Stores what is read too often to compute the state for it, and a moderator's list of links.
-    fn describe(&self) -> Result<()> {
-        let private = self.writer.private();
-        let Some(state) = &self.state else {
-            return Ok(());
-        };
-        let Some(Reader { own, .. }) = &self.reader else {
-            return private.describe_community(&self.row, &state.name, self.row.is_served);
-        };
-        // Answering would reveal a member whom nothing else names.
-        let is_announced = state.holders.keys().any(|(account, _)| account == own);
-        let is_moderator = state.is_moderator(*own);
-        private.describe_community(&self.row, &state.name, is_announced || is_moderator)?;
-        let mut open = Vec::new();
-        for entry in state_entries(private, &self.row)? {
-            if let Body::Link(terms) = entry.content.body
-                && state
-                    .links
-                    .get(&terms.key)
-                    .is_some_and(|open| open.id == terms.id)
-            {
-                open.push(ManagedLink::new(
-                    terms,
-                    Some(state.id),
-                    entry.author,
-                    entry.date,
-                ));
-            }
-        }
-        ManagedLink::track_community(private, state.id, open, is_moderator, self.now)
     }
 
     /// Deletes the entries that have long been refused, except the user's own.

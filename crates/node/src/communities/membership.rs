@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ourspace_e2ee::{
     Key,
     chat::MessageId,
-    community::{Body, Content, KeyId, Keyring},
+    community::{Body, Content, Entry, KeyId, Keyring, group_psk},
     group::{GroupId, Pass},
 };
 use ourspace_protocol::{
@@ -13,7 +13,7 @@ use ourspace_protocol::{
     feed::model::canonical,
     host::{
         Blob,
-        community::{MAX_COMMUNITIES, Position},
+        community::{MAX_COMMUNITIES, MAX_GROUPS, Position},
         invitation::Denial,
     },
     time::Millis,
@@ -23,13 +23,16 @@ use ourspace_store::{Document, Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{CommunityError, progress};
+use super::{CommunityError, progress, secrets::Secrets};
+use crate::messages::{ChatError, ChatState, groups::Group};
 
 /// The kind of the preference.
 pub(crate) const PREFERENCE: &str = "community";
 const AUDIENCE: &str = "community:";
 /// The most bytes of the addresses in a membership, so that it fits in a preference.
 const ADDRESS_BYTES: usize = 1_200;
+/// The size of an account beside an address.
+const ACCOUNT_BYTES: usize = 50;
 /// The most secrets of member keys in a membership.
 const MAX_SECRETS: usize = 4;
 
@@ -78,6 +81,11 @@ pub(crate) struct Shared {
     pub(crate) notifications: NotificationLevel,
     /// What the link says, until the entries arrive.
     pub(crate) is_private: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_group: bool,
+    /// In a group: the multiaddrs of the holders that members have named to the user, the latest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) offered: Vec<(Account, String)>,
     /// In a private community: the secret of the link until a device has its own slot, the pre-shared key, and the secrets of some member keys.
     pub(crate) link_secret: Option<Key>,
     pub(crate) psk: Option<Key>,
@@ -136,6 +144,12 @@ pub(crate) struct Membership {
     /// The link's mirror, which counts the uses as long as it answers.
     #[serde(default)]
     pub(crate) counter: Option<String>,
+    /// Whether no holder of the link has answered, so that its maker may bring the log to the user's mirror.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_asked_maker: bool,
+    /// The pairing code with which the user becomes a guest of the link's mirror, once they are let in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) guest_code: Option<String>,
     pub(crate) denial: Option<Denial>,
     /// Whether a holder has said that a moderator has to let the user in.
     #[serde(default)]
@@ -174,6 +188,8 @@ impl Membership {
             since: now,
             joining: None,
             counter: None,
+            has_asked_maker: false,
+            guest_code: None,
             denial: None,
             awaits_approval: false,
             backfill: Some(Backfill::default()),
@@ -184,7 +200,37 @@ impl Membership {
         }
     }
 
-    /// The membership of a community that the user has not left.
+    /// A new membership of a group.
+    pub(crate) fn of_group(id: GroupId, name: &str, now: Millis) -> Self {
+        let mut new = Self::new(id, name, now);
+        new.shared = Shared {
+            is_group: true,
+            is_private: true,
+            in_home: false,
+            psk: Some(group_psk(id)),
+            ..new.shared
+        };
+        new
+    }
+
+    /// Whether the user's own holders keep the log.
+    pub(crate) fn is_kept(&self) -> bool {
+        (self.joining.is_none() || self.has_asked_maker) && self.denial.is_none()
+    }
+
+    /// Adds the holders that members have named. The oldest make room.
+    pub(crate) fn offer(&mut self, new: Vec<(Account, String)>) {
+        let all = &mut self.shared.offered;
+        all.retain(|one| !new.contains(one));
+        all.splice(..0, new);
+        let mut bytes = self.shared.addresses.iter().map(String::len).sum::<usize>();
+        all.retain(|(_, address)| {
+            bytes += address.len() + ACCOUNT_BYTES;
+            bytes <= ADDRESS_BYTES
+        });
+    }
+
+    /// The membership of a community or a group that the user has not left.
     pub(crate) fn load(private: Private<'_>, id: GroupId) -> Result<Option<Self>, StoreError> {
         Ok(private
             .document::<Self>(&id.0)?
@@ -199,9 +245,17 @@ impl Membership {
 
     /// Stores a new membership, or one with a new pass.
     pub(crate) fn begin(&self, private: Private<'_>) -> Result<(), CommunityError> {
-        let all = private.documents::<Self>()?;
-        if all.iter().filter(|one| one.id != self.id).count() >= MAX_COMMUNITIES {
-            return Err(CommunityError::TooMany);
+        let all = Self::all(private)?;
+        let others = all
+            .iter()
+            .filter(|one| one.id != self.id && one.shared.is_group == self.shared.is_group)
+            .count();
+        match self.shared.is_group {
+            true if others >= MAX_GROUPS => {
+                return Err(CommunityError::Chat(ChatError::TooManyGroups));
+            }
+            false if others >= MAX_COMMUNITIES => return Err(CommunityError::TooMany),
+            _ => {}
         }
         private.add_community(self.id)?;
         Ok(private.put_document(self)?)
@@ -227,6 +281,18 @@ impl Membership {
         self.shared.addresses = all;
     }
 
+    /// An entry that this membership could sign, by which a state judges it.
+    pub(crate) fn probe(&self, own: Account) -> Entry {
+        Entry {
+            id: MessageId([0; 16]),
+            author: own,
+            device: own,
+            epoch: 0,
+            date: 0,
+            content: self.content(Body::Unknown),
+        }
+    }
+
     /// An entry's content with the user's proof of membership.
     pub(crate) fn content(&self, body: Body) -> Content {
         Content {
@@ -243,8 +309,21 @@ pub(crate) fn is_private(private: Private<'_>, id: GroupId) -> Result<bool, Stor
 }
 
 /// Ends a membership on this device. The entries stay until the user's last ones are delivered.
-pub(crate) fn end(writer: &Writer<'_>, id: GroupId, now: Millis) -> Result<(), StoreError> {
+pub(crate) fn end(
+    writer: &Writer<'_>,
+    own: Account,
+    id: GroupId,
+    state: ChatState,
+    now: Millis,
+) -> Result<(), StoreError> {
     let private = writer.private();
+    if let Some((mut group, membership)) =
+        Group::load(private, id.peer())?.zip(Membership::load(private, id)?)
+    {
+        group.end(own, membership.shared.salt, state);
+        group.save(private, own, now)?;
+        Secrets::erase(writer, id)?;
+    }
     Membership::update(private, id, |one| one.left = one.left.or(Some(now)))?;
     if let Some(row) = private.community(id)? {
         private.describe_community(&row, &row.name, false)?;
@@ -257,6 +336,10 @@ pub(crate) fn forget(writer: &Writer<'_>, id: GroupId) -> Result<(), StoreError>
     let private = writer.private();
     private.remove_document::<Membership>(&id.0)?;
     progress::forget(private, id)?;
+    Secrets::erase(writer, id)?;
+    for number in private.queued_messages(id)? {
+        private.unqueue_message(id.peer(), number)?;
+    }
     writer.clear_community_items(id)?;
     private
         .community(id)?
@@ -276,13 +359,14 @@ pub(crate) fn preferences(private: Private<'_>) -> Result<Vec<(String, String)>,
 /// Applies such a preference from another of the user's devices. Without a value, they have left.
 pub(crate) fn apply_shared(
     writer: &Writer<'_>,
+    own: Account,
     subject: &str,
     value: Option<&str>,
     now: Millis,
 ) -> Result<(), CommunityError> {
     let id = id_of(subject.parse().map_err(|_| CommunityError::NotFound)?)?;
     let Some(value) = value else {
-        return Ok(end(writer, id, now)?);
+        return Ok(end(writer, own, id, ChatState::Left, now)?);
     };
     let shared: Shared = serde_json::from_str(value).map_err(|_| CommunityError::NotFound)?;
     let known = Membership::load(writer.private(), id)?;

@@ -1,4 +1,4 @@
-//! Communities (spec 19). The rules are in `e2ee::community`, and the entry points in `api::communities`.
+//! Communities (spec 19), and the logs of groups (spec 16). The rules are in `e2ee::community`, and the entry points in `api::communities`.
 //!
 //! ```text
 //! membership   the user's part in one: their pass, and their choices
@@ -10,6 +10,10 @@
 //! moderation   a moderator's decisions
 //! revocations  ends links and revoked devices
 //! keys         publishes, shares and replaces the keys of a private one
+//! secrets      a device's prekeys and message keys in a group
+//! groups       what a group's log adds: messages, its owner, invitations, and the conversion of old groups
+//! large_files  a holder's part in their upload
+//! transfers    the parts of large files that have arrived so far
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
 //! paging       cuts entries into pages
@@ -22,9 +26,11 @@
 pub(crate) mod editor;
 pub(crate) mod entering;
 mod error;
+pub(crate) mod groups;
 pub(crate) mod holders;
 pub(crate) mod items;
 pub(crate) mod keys;
+mod large_files;
 pub(crate) mod ledger;
 pub(crate) mod membership;
 pub(crate) mod moderation;
@@ -34,7 +40,9 @@ mod posting;
 pub(crate) mod progress;
 pub(crate) mod readers;
 mod revocations;
+pub(crate) mod secrets;
 pub(crate) mod serve;
+pub(crate) mod transfers;
 pub(crate) mod view;
 
 pub use editor::CommunityOptions;

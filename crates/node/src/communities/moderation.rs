@@ -135,6 +135,9 @@ impl Editor<'_, '_> {
     }
 
     pub(crate) fn apply(&mut self, decision: Decision) -> Result<()> {
+        if self.membership()?.shared.is_group {
+            return self.apply_in_group(decision);
+        }
         self.appointment()?;
         let state = self.state()?;
         match decision {
@@ -172,7 +175,7 @@ impl Editor<'_, '_> {
     }
 
     /// In a private community, a ban makes every link need approval, since the banned member may have one.
-    fn ban(&mut self, account: Account, erase: bool) -> Result<()> {
+    pub(super) fn ban(&mut self, account: Account, erase: bool) -> Result<()> {
         self.require_history()?;
         let is_private = self.state()?.is_private();
         let links = Vec::from_iter(self.state()?.links.keys().copied());
@@ -193,13 +196,18 @@ impl Editor<'_, '_> {
         // A ban that keeps nothing also erases the member's keys, with which others may have written.
         keep.extend((is_private && !erase && keep.is_empty()).then_some(MessageId([0; 16])));
         let keep = lists(&keep);
-        let bans = keep.into_iter().map(|keep| Body::Ban { account, keep });
+        let ends = self.salts_of(account)?;
+        let bans = keep.into_iter().map(|keep| Body::Ban {
+            account,
+            keep,
+            ends: ends.clone(),
+        });
         self.decide_all(bans.collect())?;
         self.renew_key()
     }
 
     /// Ends an account's appointments, and keeps what it has decided so far. For the user, that is a resignation.
-    fn dismiss(&mut self, account: Account) -> Result<()> {
+    pub(super) fn dismiss(&mut self, account: Account) -> Result<()> {
         let state = self.state()?;
         let own_rank = state.appointment_of(self.own).map(|(_, one)| one.rank);
         let active = state.appointments.iter().filter(|(_, one)| one.is_active());
@@ -242,6 +250,9 @@ impl Editor<'_, '_> {
 
     /// Lets in, or turns down, someone who has used a link that needs approval.
     pub(crate) fn answer_request(&mut self, account: Account, is_approved: bool) -> Result<()> {
+        if is_approved && self.ledger.is_group() {
+            self.check_room(1)?;
+        }
         let mut all = self.ledger.select(&Selection::Requests)?;
         all.retain(|one| one.entry.author == account);
         let tags = all
@@ -270,6 +281,9 @@ impl Editor<'_, '_> {
         link.iter_mut()
             .for_each(|one| one.access = Some(access.clone()));
         self.sign(link)?;
+        if self.ledger.is_group() {
+            return self.share_settings();
+        }
         self.grant(
             key,
             &[Recipient {

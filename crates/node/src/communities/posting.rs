@@ -44,6 +44,9 @@ impl Editor<'_, '_> {
         stage: &mut Option<Stage<'_>>,
         keys: &FileKeys,
     ) -> Result<(ItemId, bool)> {
+        if self.membership()?.shared.is_group {
+            return Err(CommunityError::NotFound);
+        }
         let writer = self.ledger.writer;
         let private = writer.private();
         let key = draft.key;

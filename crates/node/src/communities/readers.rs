@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_e2ee::community::{Body, Community};
+use ourspace_e2ee::community::{Body, Community, Entry};
 use ourspace_protocol::{
     account::Account,
     grant::Grant,
@@ -120,22 +120,62 @@ impl Caller {
                 .filter_map(|one| Some(one.entry.content.pass?.link)),
         );
         let all = private.community_entries(row, &Selection::StateLog(0), usize::MAX)?;
-        let is_ground = |one: &&StoredEntry| match &one.entry.content.body {
-            Body::Ban { account, .. } => {
-                *account == grant.account && state.bans.contains_key(account)
+        let unproven = newest.filter(|one| !state.proves_membership(&one.entry));
+        if let Some(pass) = unproven.and_then(|one| one.entry.content.pass)
+            && all
+                .iter()
+                .any(|one| one.entry.content.body == Body::Revoke { link: pass.link })
+        {
+            response.denial = response.denial.or(Some(Denial::Revoked));
+        }
+        let salt = newest.and_then(|one| one.entry.content.salt);
+        // A ban says more than a departure or the end of a link, which may have come later.
+        let weight = |entry: &Entry| match &entry.content.body {
+            Body::Ban { account, ends, .. }
+                if *account == grant.account
+                    && (state.bans.contains_key(account)
+                        || salt.is_some_and(|salt| ends.contains(&salt))) =>
+            {
+                Some(2)
             }
-            Body::Revoke { link } => links.contains(link),
+            Body::Retire { account, .. } if *account == grant.account => Some(2),
+            Body::Leave {} if (entry.author, entry.content.salt) == (grant.account, salt) => {
+                Some(1)
+            }
+            Body::Revoke { link } if links.contains(link) => Some(0),
+            _ => None,
+        };
+        let weighed = all
+            .iter()
+            .filter_map(|one| Some((weight(&one.entry)?, one)));
+        let mut grounds = Vec::from_iter(
+            weighed
+                .max_by_key(|(weight, _)| *weight)
+                .map(|(_, one)| one),
+        );
+        // A ban of a moderator counts only after their dismissals.
+        let is_dismissal = |one: &&StoredEntry| match one.entry.content.body {
+            Body::Dismiss { appointment, .. } => state
+                .appointments
+                .get(&appointment)
+                .is_some_and(|one| one.account == grant.account),
             _ => false,
         };
-        // A ban says more than the end of a link, which may have come later.
-        let is_ban = |one: &&StoredEntry| matches!(one.entry.content.body, Body::Ban { .. });
-        let mut grounds = Vec::from_iter(all.iter().filter(is_ground).max_by_key(is_ban));
-        while let Some(under) = grounds.last().and_then(|one| one.entry.content.under)
-            && let Some(appointment) = all.iter().find(|one| one.entry.id == under)
-        {
-            grounds.push(appointment);
+        if !grounds.is_empty() {
+            grounds.extend(all.iter().filter(is_dismissal));
         }
-        response.entries = payloads(page(grounds.into_iter().rev().cloned().collect()));
+        let mut at = 0;
+        while let Some(under) = grounds.get(at).map(|one| one.entry.content.under) {
+            let is_new = |one: &&StoredEntry| {
+                Some(one.entry.id) == under
+                    && grounds.iter().all(|known| known.entry.id != one.entry.id)
+            };
+            let appointment = all.iter().find(is_new);
+            grounds.extend(appointment);
+            at += 1;
+        }
+        grounds.sort_by_key(|one| one.position);
+        response.entries = payloads(page(grounds.into_iter().cloned().collect()));
         Ok(())
     }
 }

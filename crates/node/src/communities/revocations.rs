@@ -16,6 +16,7 @@ use ourspace_store::{EntryKind, Selection};
 use super::{
     CommunityError,
     editor::{Editor, lists},
+    ledger,
 };
 use crate::people::links::ManagedLink;
 
@@ -87,7 +88,8 @@ impl Editor<'_, '_> {
         for terms in self.state()?.links.values() {
             let row = private.document::<ManagedLink>(&terms.id)?;
             let uses = Selection::Uses(terms.key);
-            let is_used_up = self.ledger.count(&uses)? >= terms.limit() as usize
+            let is_used_up = ledger::uses(private, &self.ledger.row, self.state()?, terms.key)?
+                >= terms.limit() as usize
                 && (self.ledger.select(&uses)?.iter()).all(|one| one.entry.date < late);
             if row.is_some_and(|row| row.revoked.is_some()) || is_used_up || terms.expires < late {
                 due.push(terms.key);
@@ -112,7 +114,7 @@ impl Editor<'_, '_> {
         links.into_iter().try_for_each(|link| self.close_link(link))
     }
 
-    fn close_link(&mut self, link: Account) -> Result<()> {
+    pub(super) fn close_link(&mut self, link: Account) -> Result<()> {
         self.admit_users(link)?;
         self.decide(Body::Revoke { link })
     }

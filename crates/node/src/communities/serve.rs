@@ -8,11 +8,12 @@ use std::{
 
 use ourspace_e2ee::{
     community::{Body, Community, Entry, Verdict, member_tag},
-    group::GroupId,
+    group::{GroupId, MAX_MEMBERS},
 };
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
+    feed::model::ItemId,
     host::{
         Blob,
         community::{Access, Action, FILE_BYTES, MAX_IDS, PAGE_BYTES, Rejection, Response},
@@ -46,7 +47,9 @@ pub(crate) fn read_file(
     cid: Cid,
     offset: u64,
 ) -> Result<Option<Vec<u8>>> {
-    let is_stored = reader.private()?.has_community_file(row, cid)? == Some(true);
+    let private = reader.private()?;
+    let is_stored =
+        private.has_community_file(row, cid)? == Some(true) || private.has_large_file(row, cid)?;
     let Some(mut file) = reader
         .file(cid)?
         .filter(|file| is_stored && offset <= file.size())
@@ -102,6 +105,8 @@ pub(crate) struct Call<'a> {
     pub(crate) uploads: &'a Uploads,
     /// Tests whether the community may grow.
     pub(crate) has_space: &'a dyn Fn(&CommunityRow) -> Result<bool>,
+    /// Tests whether a sender's large file of this size may be stored.
+    pub(crate) fits_quota: &'a dyn Fn(Account, u64) -> Result<bool>,
     /// Gets the recent items that the peer has added, and that members will see.
     pub(crate) on_recent: &'a dyn Fn(&Ledger<'_, '_>, &[Entry]) -> Result<()>,
 }
@@ -139,12 +144,24 @@ impl Call<'_> {
             }
             (Action::Join(payload), _) => response.denial = self.join(&row, payload.0.clone())?,
             (Action::Ack(position), Access::Granted) if row.delivered < row.last => {
-                store.write(|writer| {
-                    writer
-                        .private()
-                        .note_delivered(&row, row.last.min(*position))
+                self.edit(&row, |ledger| {
+                    ledger.note_delivered(row.last.min(*position))
                 })?;
             }
+            (Action::Buckets {}, Access::Granted) => {
+                self.edit(&row, |ledger| ledger.expire_messages())?
+            }
+            (
+                Action::WriteLargeFile {
+                    item,
+                    offset,
+                    bytes,
+                },
+                Access::Granted,
+            ) => match self.write_large_file(&row, ItemId(*item), *offset, &bytes.0)? {
+                Ok(received) => response.next = received,
+                Err(rejection) => response.rejection = Some(rejection),
+            },
             (Action::WriteFile { cid, offset, bytes }, Access::Granted) => {
                 response.rejection = self.write_file(&row, *cid, *offset, &bytes.0)?;
             }
@@ -163,7 +180,7 @@ impl Call<'_> {
         Ok(response)
     }
 
-    fn edit<T: Default>(
+    pub(super) fn edit<T: Default>(
         &self,
         row: &CommunityRow,
         job: impl FnOnce(&mut Ledger<'_, '_>) -> Result<T>,
@@ -277,11 +294,10 @@ impl Call<'_> {
             if ledger.count(&Selection::Id(entry.id.0))? > 0 {
                 return Ok(None);
             }
-            let terms = ledger
-                .state
-                .as_ref()
-                .and_then(|state| state.links.get(&key));
-            let Some(terms) = terms else {
+            let state = ledger.state.as_deref();
+            let Some((state, terms)) =
+                state.and_then(|state| Some((state, state.links.get(&key)?)))
+            else {
                 let all = ledger.select(&Selection::State)?;
                 let is_about_it = |body: &Body| *body == Body::Revoke { link: key };
                 return Ok(Some(
@@ -296,8 +312,12 @@ impl Call<'_> {
                 Some(Denial::Revoked)
             } else if terms.expires < self.now {
                 Some(Denial::Expired)
-            } else if ledger.count(&Selection::Uses(key))? >= terms.limit() as usize {
+            } else if ledger::uses(ledger.writer.private(), row, state, key)?
+                >= terms.limit() as usize
+            {
                 Some(Denial::UsedUp)
+            } else if is_full_group(ledger)? {
+                Some(Denial::GroupFull)
             } else {
                 let rejection = ledger.receive(vec![Signed { entry, payload }])?;
                 rejection.map(|_| Denial::MirrorFull)
@@ -350,6 +370,15 @@ impl Call<'_> {
         };
         Ok((!is_accepted).then_some(Rejection::Refused))
     }
+}
+
+/// Whether a log is that of a group with as many members as it can have.
+fn is_full_group(ledger: &Ledger<'_, '_>) -> Result<bool> {
+    let Some(state) = ledger.state.as_deref().filter(|state| state.is_group()) else {
+        return Ok(false);
+    };
+    let most = ledger.count(&Selection::MemberKeys)? + state.invited().len();
+    Ok(most >= MAX_MEMBERS && ledger.seats(state)?.len() >= MAX_MEMBERS)
 }
 
 /// Adds what an action reads to its response, and the summary as of the same moment.
@@ -412,7 +441,11 @@ fn read(
         Action::ReadFile { cid, offset } => {
             response.data = read_file(reader, &row, *cid, *offset)?.map(Blob)
         }
-        Action::Put(_) | Action::Join(_) | Action::Ack(_) | Action::WriteFile { .. } => {}
+        Action::Put(_)
+        | Action::Join(_)
+        | Action::Ack(_)
+        | Action::WriteFile { .. }
+        | Action::WriteLargeFile { .. } => {}
     }
     Ok(response)
 }

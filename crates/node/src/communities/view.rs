@@ -2,10 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ourspace_e2ee::{
-    chat::MessageId,
-    community::{Body, ChatLink, Community, Entry, Posting, Presence},
-};
+use ourspace_e2ee::community::{Body, ChatLink, Community, Entry, Posting, Presence};
 use ourspace_protocol::{
     account::Account,
     feed::model::Target,
@@ -182,14 +179,7 @@ pub(crate) fn standing(
     membership: &Membership,
     own: Account,
 ) -> MemberState {
-    let probe = Entry {
-        id: MessageId([0; 16]),
-        author: own,
-        device: own,
-        epoch: 0,
-        date: 0,
-        content: membership.content(Body::Unknown),
-    };
+    let probe = membership.probe(own);
     match state {
         _ if membership.denial.is_some() => MemberState::Refused,
         Some(state) if state.is_moderator(own) => MemberState::Moderator,

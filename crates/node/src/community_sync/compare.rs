@@ -18,7 +18,10 @@ impl Exchange<'_> {
     pub(super) async fn compare(&mut self, row: &CommunityRow) -> Result<()> {
         let store = self.node.home().store();
         let before = (Some(row.sum), self.remote.summary);
-        let theirs = self.call(Action::Buckets {}).await?.sums;
+        let mut response = self.call(Action::Buckets {}).await?;
+        let theirs = std::mem::take(&mut response.sums);
+        // With the holder's time, expired messages go on this side too.
+        self.commit(response, |_| Ok(()))?;
         let ours = store.read()?.private()?.community_sums(row)?;
         for (bucket, (theirs, ours)) in (0..=STATE_BUCKET).rev().zip(theirs.iter().zip(&ours).rev())
         {

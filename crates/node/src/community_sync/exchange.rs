@@ -16,7 +16,7 @@ use ourspace_protocol::{
 use ourspace_store::{ChangeScope, CommunityRow, Selection, StoreError, StoredEntry};
 
 use super::{
-    peers::Holder,
+    peers::{Freshness, Holder},
     push::SUMMARY_DELAY,
     retry::{Retry, Transfers},
 };
@@ -242,11 +242,10 @@ impl Exchange<'_> {
             Ok::<_, HostError>(())
         })?;
         if has_entries {
-            self.node.refresh_clients();
+            self.node.communities().changed();
         }
         Ok(())
     }
-
     fn save(
         &self,
         ledger: &Ledger<'_, '_>,
@@ -297,6 +296,8 @@ impl Exchange<'_> {
                 (true, false) => self.send(&row, progress, unsent).await?,
                 (true, true) => return Ok(false),
             }
+        } else if let Some(code) = membership.guest_code.as_ref().filter(|_| summary.is_some()) {
+            self.take_place(code).await?;
         } else if membership.keys.owes_key && progress.has_state {
             self.node.communities().introduce(self.id)?;
         } else if summary.is_none() && progress.has_state {
@@ -365,14 +366,16 @@ impl Exchange<'_> {
         if progress != old || membership.backfill.is_some() {
             self.commit(Response::default(), |ledger| {
                 let private = ledger.writer.private();
-                private.note_delivered(row, row.last)?;
+                ledger.note_delivered(row.last)?;
                 Membership::update(private, self.id, |one| one.backfill = None)?;
                 self.save(ledger, progress)
             })?;
+            if has_unsent {
+                self.node.communities().changed();
+            }
         }
         Ok(())
     }
-
     /// Signs what is due once this device has the holder's entries. Returns whether it has any to send.
     fn maintain(&mut self) -> Result<bool> {
         let now = self.node.now();
@@ -383,7 +386,7 @@ impl Exchange<'_> {
             return Ok(false);
         }
         self.remote.maintained = now;
-        match self.node.communities().maintain(self.id, true) {
+        match self.node.communities().maintain(self.id, Freshness::Synced) {
             Ok(true) => self.wake_at(now + MAINTENANCE_INTERVAL),
             Ok(false) => {}
             Err(error) => tracing::debug!(%error, "could not maintain a community"),
@@ -406,11 +409,11 @@ impl Exchange<'_> {
             .or(progress.rejection.filter(|_| !is_next));
         self.commit(response, |ledger| {
             if progress.rejection.is_none() {
-                ledger.writer.private().note_delivered(row, progress.sent)?;
+                ledger.note_delivered(progress.sent)?;
             }
             self.save(ledger, progress)
         })?;
-        self.node.refresh_clients();
+        self.node.communities().changed();
         Ok(())
     }
 

@@ -10,18 +10,18 @@ use ourspace_protocol::{
         Blob,
         community::{Action, FILE_BYTES, PAGE_BYTES, Rejection},
     },
+    tox::{Peer, ToxKey},
 };
 use ourspace_store::{CommunityRow, KeptFile, StoreError};
 
 use super::exchange::{Exchange, Remote, Result};
-use crate::handle::offload::offload;
 use crate::{
     communities::{
         ledger::MAX_BYTES,
         progress::{HolderState, has_unsent},
         serve::{read_file, store_file},
     },
-    handle::Communities,
+    handle::{Communities, offload::offload},
 };
 
 /// The wait before a device uploads the files of others. Their authors go first.
@@ -54,20 +54,33 @@ impl Exchange<'_> {
         {
             self.upload_missing(&row).await?;
         }
-        if IN_BROWSER {
-            return self.evict_files(&row);
-        }
-        if row.bytes > MAX_BYTES / 2 || !self.node.communities().has_space(&row)? {
-            return Ok(());
-        }
         let transfers = &mut self.remote.transfers;
         if std::mem::replace(&mut transfers.files, summary.files) != summary.files {
             transfers.absent.clear();
         }
-        let mut missing = store
+        let is_group = store
             .read()?
             .private()?
-            .missing_community_files(&row, MAX_MISSING)?;
+            .resolve(Peer::Tox(ToxKey(self.id.0)))?
+            == self.id.peer();
+        if IN_BROWSER {
+            self.evict_files(&row)?;
+        }
+        let mut missing = match is_group {
+            true => self.transfer_large_files(&row).await?,
+            false
+                if IN_BROWSER
+                    || row.bytes > MAX_BYTES / 2
+                    || !self.node.communities().has_space(&row)? =>
+            {
+                return Ok(());
+            }
+            false => store
+                .read()?
+                .private()?
+                .missing_community_files(&row, MAX_MISSING)?,
+        };
+        let transfers = &mut self.remote.transfers;
         missing.retain(|cid| summary.files > 0 && !transfers.absent.contains(cid));
         if missing.len() > MAX_DOWNLOADS {
             *self.wake = Some(0);

@@ -11,7 +11,10 @@ use ourspace_protocol::{
 use ourspace_store::ChangeScope;
 
 use super::exchange::{Exchange, Result};
-use crate::{communities::membership::Membership, hosting::HostError};
+use crate::{
+    communities::{ledger::Ledger, membership::Membership},
+    hosting::HostError,
+};
 
 /// The wait before a joiner asks again at a holder that lacks the link, or that has to leave it to the link's mirror.
 const JOIN_RETRY: Millis = 2_000;
@@ -20,9 +23,11 @@ impl Exchange<'_> {
     fn change_membership(&self, change: impl FnOnce(&mut Membership)) -> Result<()> {
         self.node.home().write(|writer| {
             writer.set_scope(ChangeScope::Any);
-            Ok::<_, HostError>(Membership::update(writer.private(), self.id, change)?)
+            Membership::update(writer.private(), self.id, change)?;
+            let ledger = Ledger::open(writer, self.node.account(), self.id, self.node.now())?;
+            Ok::<_, HostError>(ledger.map_or(Ok(()), |mut ledger| ledger.describe_group())?)
         })?;
-        self.node.refresh_clients();
+        self.node.communities().changed();
         Ok(())
     }
 
@@ -55,6 +60,18 @@ impl Exchange<'_> {
         Ok(true)
     }
 
+    /// Makes a user who has been let in a guest of their link's mirror. They can do without one.
+    pub(super) async fn take_place(&self, code: &str) -> Result<()> {
+        self.change_membership(|one| one.guest_code = None)?;
+        let hosts = self.node.hosts();
+        if matches!(hosts.has_active(), Ok(false))
+            && let Err(error) = Box::pin(hosts.add_as_guest(code, false)).await
+        {
+            tracing::debug!(%error, "could not become a guest of the link's mirror");
+        }
+        Ok(())
+    }
+
     /// Shows a holder of a private log that the user is a member.
     pub(super) async fn introduce(&mut self) -> Result<()> {
         self.remote.has_introduced = true;
@@ -66,12 +83,15 @@ impl Exchange<'_> {
     /// Notes whether the user waits for approval, or was turned down. Only a device that has shown its key, and has never read the log, believes the latter.
     pub(super) fn note_admission(&mut self, response: &Response) -> Result<()> {
         let is_pending = response.access == Access::Pending;
-        let is_declined = self.remote.has_introduced
-            && response.denial == Some(Denial::Declined)
-            && self.row()?.is_some_and(|row| row.sum == 0);
+        let mut denial = response.denial.filter(|one| {
+            self.remote.has_introduced && matches!(one, Denial::Declined | Denial::Revoked)
+        });
+        if denial.is_some() && self.row()?.is_none_or(|row| row.sum != 0) {
+            denial = None;
+        }
         let membership = Membership::load(self.node.home().store().read()?.private()?, self.id)?;
         if response.access == Access::NotFound
-            || membership.is_none_or(|one| one.awaits_approval == is_pending && !is_declined)
+            || membership.is_none_or(|one| one.awaits_approval == is_pending && denial.is_none())
         {
             return Ok(());
         }
@@ -79,7 +99,7 @@ impl Exchange<'_> {
         self.remote.has_introduced &= !is_pending;
         self.change_membership(|one| {
             one.awaits_approval = is_pending;
-            one.denial = one.denial.or(is_declined.then_some(Denial::Declined));
+            one.denial = one.denial.or(denial);
         })
     }
 }

@@ -8,6 +8,7 @@
 //! join       how a newcomer gets in
 //! compare    the repair of differences
 //! files      the exchange of files
+//! large_files  the same for those that only their senders' holders have
 //! serve      the answers to other devices
 //! push       the updates for those that have subscribed
 //! ```
@@ -17,6 +18,7 @@ mod exchange;
 mod files;
 mod hear;
 mod join;
+mod large_files;
 pub(crate) mod peers;
 pub(crate) mod push;
 mod retry;

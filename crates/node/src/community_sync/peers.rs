@@ -42,6 +42,18 @@ pub(crate) struct Holder {
     pub(crate) deliveries: BTreeMap<GroupId, Delivery>,
 }
 
+/// How sure a device is that it has all entries of a log.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Freshness {
+    Behind,
+    /// It is a holder, and reaches no other. The members who reach it still need their keys.
+    Alone,
+    /// It has all that a holder has, or is the only one.
+    Synced,
+}
+
+/// The most files of messages that are considered for download.
+pub(super) const MAX_WANTED: usize = 1_000;
 /// The most other mirrors that a mirror subscribes to.
 const MAX_MIRRORS: usize = 128;
 
@@ -78,6 +90,19 @@ impl Communities<'_> {
                 holder.address.trusted.push(address.clone());
                 holder.communities.insert(one.id);
             }
+            for (account, address) in &one.shared.offered {
+                let is_node = address.starts_with("/p2p/");
+                if !IN_BROWSER || !is_node {
+                    let holder = holder(&mut all, address.rsplit('/').next().unwrap_or_default());
+                    holder
+                        .address
+                        .reported
+                        .extend((!is_node).then(|| address.clone()));
+                    holder.announcer = holder.address.trusted.is_empty().then_some(*account);
+                    holder.account = is_node.then_some(*account);
+                    holder.communities.insert(one.id);
+                }
+            }
             let row = private.community(one.id)?;
             let state = row.map_or(Ok(None), |row| ledger::state(private, &row))?;
             for announced in state.as_deref().into_iter().flat_map(holders::announced) {
@@ -98,7 +123,7 @@ impl Communities<'_> {
                 }
             }
         }
-        let joined = memberships.iter().filter(|one| one.joining.is_none());
+        let joined = memberships.iter().filter(|one| one.is_kept());
         let joined = BTreeSet::from_iter(joined.map(|one| one.id));
         let mut hosts = client::hosts(&reader)?;
         // A device that its mirror refuses reads like any member.
@@ -163,6 +188,13 @@ impl Communities<'_> {
         let private = reader.private()?;
         let mut ranked = Vec::from_iter(all.values_mut());
         ranked.sort_by_key(|one| (!one.is_own, one.account.is_some()));
+        // Only its sender's holders have a large file.
+        let downloading = BTreeSet::from_iter(
+            private
+                .wanted_files(MAX_WANTED)?
+                .into_iter()
+                .map(|one| one.peer),
+        );
         let mut working: BTreeMap<GroupId, usize> = BTreeMap::new();
         for holder in &mut ranked {
             let known = HolderState::load(private, &holder.address.peer)?;
@@ -177,6 +209,7 @@ impl Communities<'_> {
                     Some(0) => Delivery::Entries,
                     Some(2..)
                         if !holder.is_own
+                            && !downloading.contains(&id.peer())
                             && private.community(id)?.is_none_or(|row| !row.is_served) =>
                     {
                         continue;
@@ -237,6 +270,29 @@ impl Communities<'_> {
             )
         });
         all
+    }
+
+    /// The logs that this node serves while no other holder is within reach.
+    pub(crate) fn freshness_as_holder(self) -> Result<BTreeMap<GroupId, Freshness>> {
+        let holders = self.holders(None)?;
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let served = private
+            .communities()?
+            .into_iter()
+            .filter(|row| row.is_served && !IN_BROWSER);
+        let mut all = BTreeMap::from_iter(served.map(|row| (row.id, Freshness::Synced)));
+        for (peer, holder) in holders {
+            let is_reachable = HolderState::load(private, &peer)?.is_reachable;
+            for id in holder.communities {
+                if is_reachable {
+                    all.remove(&id);
+                } else if let Some(one) = all.get_mut(&id) {
+                    *one = Freshness::Alone;
+                }
+            }
+        }
+        Ok(all)
     }
 
     /// Whether one of a holder's communities has no other within reach.

@@ -11,16 +11,20 @@ use ourspace_protocol::{
     host::{
         Blob,
         community::{self, Access, Delivery, PAGE_BYTES, Response, Subscription, Summary, Update},
+        invitation::{LinkId, Version},
     },
     time::Millis,
 };
 use ourspace_store::{CommunityRow, Private, Selection, StoreError, StoredEntry};
 use tokio::sync::mpsc;
 
-use crate::communities::{
-    ledger,
-    paging::{PAGE_ENTRIES, page},
-    readers::Caller,
+use crate::{
+    communities::{
+        ledger,
+        paging::{PAGE_ENTRIES, page},
+        readers::Caller,
+    },
+    hosting::server::calls,
 };
 
 type Result<T> = std::result::Result<T, StoreError>;
@@ -64,10 +68,18 @@ struct Subscriber {
     cursors: BTreeMap<GroupId, Cursor>,
 }
 
+/// A peer that manages some invitation links, or waits for approval on them.
+struct LinkSubscriber {
+    ids: Vec<LinkId>,
+    frames: mpsc::Sender<Vec<u8>>,
+    sent: Option<Vec<Version>>,
+}
+
 /// The subscribers by peer ID, so the limit of connections bounds them.
 #[derive(Default)]
 pub(crate) struct Subscribers {
     all: BTreeMap<String, Subscriber>,
+    links: BTreeMap<String, LinkSubscriber>,
     logs: BTreeMap<GroupId, Log>,
     /// When an update is due, if nothing changes before.
     pub(crate) wake: Option<Instant>,
@@ -86,13 +98,24 @@ struct Round<'r> {
 
 impl Subscribers {
     pub(crate) fn is_empty(&self) -> bool {
-        self.all.is_empty()
+        self.all.is_empty() && self.links.is_empty()
     }
 
     /// `own` is this node's peer ID. An invalid subscription ends its stream.
     pub(crate) fn add(&mut self, own: &str, (peer, request, frames): NewSubscriber) {
-        let Some(Subscription { proof, logs }) = community::decode(&request) else {
-            return;
+        let (proof, logs) = match community::decode(&request) {
+            Some(Subscription::Logs { proof, logs }) => (proof, logs),
+            Some(Subscription::Links(ids)) => {
+                return drop(self.links.insert(
+                    peer,
+                    LinkSubscriber {
+                        ids,
+                        frames,
+                        sent: None,
+                    },
+                ));
+            }
+            None => return,
         };
         let cursor = |(id, delivery)| {
             (
@@ -126,6 +149,16 @@ impl Subscribers {
             wake: None,
         };
         self.all.values_mut().try_for_each(|one| round.push(one))?;
+        self.links.retain(|_, one| !one.frames.is_closed());
+        for one in self.links.values_mut() {
+            let versions = calls::versions(private, &one.ids)?;
+            if one.sent.as_ref() != Some(&versions) {
+                match one.frames.try_send(community::encode(&versions)) {
+                    Ok(()) => one.sent = Some(versions),
+                    Err(_) => round.wake_at(round.now + SLOW_READER_DELAY),
+                }
+            }
+        }
         self.wake = round.wake;
         Ok(())
     }

@@ -20,7 +20,7 @@ impl Communities<'_> {
             holder.answer(GroupId(call.id), &call.action)
         });
         if matches!(call.action, Action::Put(_) | Action::Ack(_)) {
-            self.0.refresh_clients();
+            self.changed();
         }
         response
             .inspect_err(
@@ -51,6 +51,7 @@ impl Communities<'_> {
             now: self.0.now(),
             uploads: &self.0.uploads,
             has_space: &|row| self.has_space(row),
+            fits_quota: &|sender, size| communities::fits_quota(self.0.home(), sender, size),
             on_recent: &|ledger, new| {
                 alert_queue::check_community(ledger.writer, &ledger.row, new, ledger.now)
             },

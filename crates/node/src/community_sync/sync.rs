@@ -154,7 +154,7 @@ impl Communities<'_> {
 
     /// The encoded request for a holder's stream.
     pub(crate) fn subscription(self, holder: &Holder) -> Result<Vec<u8>> {
-        Ok(community::encode(&Subscription {
+        Ok(community::encode(&Subscription::Logs {
             proof: self.proof_for(holder, holder.deliveries.keys().copied())?,
             logs: holder
                 .deliveries
@@ -194,7 +194,7 @@ impl Communities<'_> {
                 private.documents::<Membership>()?,
             )
         };
-        wanted.retain(|one| one.joining.is_none() && one.denial.is_none());
+        wanted.retain(Membership::is_kept);
         let wanted = BTreeSet::from_iter(wanted.into_iter().map(|one| one.id));
         // A restored or copied data directory may be another device by now, so each session says it once.
         let is_lost = |id| {

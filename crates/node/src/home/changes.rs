@@ -34,14 +34,14 @@ pub(crate) enum Startup {
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     /// For each scope, the signal of the changes that are at least that wide.
-    store: [watch::Sender<()>; 4],
-    all: [watch::Sender<()>; 4],
+    store: [watch::Sender<()>; 3],
+    all: [watch::Sender<()>; 3],
     /// The [`Startup`] steps that are not done, as bits.
     starting: watch::Sender<u8>,
     has_witness: Arc<AtomicBool>,
     is_monitored: Arc<AtomicBool>,
     commits: Arc<AtomicU64>,
-    edits: Arc<AtomicU64>,
+
     new_providers: Arc<Mutex<BTreeSet<Account>>>,
     max_delay: Arc<OnceLock<Duration>>,
 }
@@ -54,8 +54,6 @@ impl Changes {
 
     /// The store calls this after each commit.
     pub(crate) fn notify_within(&self, scope: ChangeScope) {
-        self.edits
-            .fetch_add((scope > ChangeScope::Append).into(), Ordering::SeqCst);
         self.commits.fetch_add(1, Ordering::SeqCst);
         for (store, all) in self.store.iter().zip(&self.all).take(scope as usize + 1) {
             store.send_replace(());
@@ -66,11 +64,6 @@ impl Changes {
     /// Counts the calls of [`notify`](Self::notify).
     pub(crate) fn commits(&self) -> u64 {
         self.commits.load(Ordering::SeqCst)
-    }
-
-    /// Counts those that did more than append a group message.
-    pub(crate) fn edits(&self) -> u64 {
-        self.edits.load(Ordering::SeqCst)
     }
 
     /// Reports a change of peers or addresses.
@@ -167,7 +160,7 @@ impl Changes {
         self.watch(&self.all, min_interval)
     }
 
-    fn watch(&self, signals: &[watch::Sender<()>; 4], min_interval: Duration) -> Watcher {
+    fn watch(&self, signals: &[watch::Sender<()>; 3], min_interval: Duration) -> Watcher {
         let max_interval = if self.is_monitored() {
             MAX_SLEEP
         } else {
@@ -175,7 +168,7 @@ impl Changes {
         };
         Watcher {
             changes: signals.each_ref().map(watch::Sender::subscribe),
-            scope: ChangeScope::Append,
+            scope: ChangeScope::Messages,
             min_interval,
             max_interval,
             debounce: DEBOUNCE,
@@ -207,7 +200,7 @@ pub(crate) fn of_messages<T, E: From<StoreError>>(
 /// [`wait`](Self::wait). A change during the work causes another round.
 #[derive(Debug)]
 pub struct Watcher {
-    changes: [watch::Receiver<()>; 4],
+    changes: [watch::Receiver<()>; 3],
     /// The narrowest scope of the commits that wake it.
     scope: ChangeScope,
     min_interval: Duration,
@@ -250,7 +243,7 @@ impl Watcher {
         self.scope = if is_dormant {
             ChangeScope::Any
         } else {
-            ChangeScope::Append
+            ChangeScope::Messages
         };
     }
 

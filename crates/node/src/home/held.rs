@@ -79,7 +79,7 @@ fn planned_drafts(private: Private<'_>) -> Result<BTreeMap<ItemId, Millis>, Stor
 /// Holds the scheduled articles and pending payments, and what else was queued up to a time.
 pub(crate) fn hold(writer: &Writer<'_>, own: Account, until: Millis) -> Result<(), StoreError> {
     let private = writer.private();
-    private.hold_queues(writer.setting(REACHED)?.unwrap_or(0), until)?;
+    private.hold_queues(until)?;
     let messages = private.held_messages()?;
     if let Some(head) = writer.heads(own)?.newest().filter(|_| !messages.is_empty()) {
         writer.put_setting(WITHDRAW, &head.record().timestamp)?;

@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use ourspace_protocol::{account::Account, host::pass, message::proof::Token, seams::Privacy};
-use ourspace_store::{Private, Reader, StoreError};
+use ourspace_store::{Reader, StoreError};
 
 use super::client::{self, Host};
 use crate::{
     home::{Home, HomeError, mirrors},
     identity::{Identity, device_trust::OwnDevices, successors},
-    messages::{ChatState, groups::Group, hints},
     people::friends::{FriendState, roster::Roster},
 };
 
@@ -83,7 +82,7 @@ pub fn privacy(home: &Home, peer: &str) -> Result<Privacy, HomeError> {
         successors: moves
             .filter_map(|one| Some((one.successor?, one.account)))
             .collect(),
-        groups: groups(private, own)?,
+
         is_hidden,
         unmirrored: match is_hidden {
             true => unmirrored(&reader, own, &hosts)?,
@@ -92,27 +91,6 @@ pub fn privacy(home: &Home, peer: &str) -> Result<Privacy, HomeError> {
         mirrors: hosts.into_iter().map(|host| host.peer).collect(),
         is_mirror: false,
     })
-}
-
-/// The token and the other members of each group that the user is in.
-fn groups(
-    private: Private<'_>,
-    own: Account,
-) -> Result<Vec<(Token, BTreeSet<Account>)>, StoreError> {
-    let mut all = Vec::new();
-    for group in Group::all(private)? {
-        if group.state(own) == ChatState::Joined
-            && let Some(key) = hints::group_key(private, group.id)?
-        {
-            let others = group.roster.members.keys().filter(|one| **one != own);
-            // The members' mirrors know the key itself.
-            all.push((
-                Token(key.derive(&[b"ourspace/group-token/1"])),
-                others.copied().collect(),
-            ));
-        }
-    }
-    Ok(all)
 }
 
 /// The accounts that the user follows or has a notice for, and that no mirror is asked to keep.

@@ -1,4 +1,4 @@
-//! The links of communities (spec 19.8). A holder of the community counts their uses, in place of a link's log.
+//! The links of communities and groups (spec 19.8). A holder of the log counts their uses.
 
 use ourspace_e2ee::{community::Body, group::GroupId, invitation::Invitation};
 use ourspace_platform::IN_BROWSER;
@@ -16,10 +16,13 @@ use crate::{
         CommunityError, CommunityView, MemberState,
         entering::use_link,
         ledger,
+        ledger::Ledger,
         membership::{self, Membership, id_of},
+        progress::HolderState,
     },
     handle::{Invitations, offload::offload},
     home::held::Scope,
+    messages::{ChatError, ChatState, groups, groups::Group},
     people::{friends::FriendError, links::ManagedLink},
     publishing::{
         attach,
@@ -39,9 +42,9 @@ pub(super) struct CommunityLink {
 }
 
 impl Invitations<'_> {
-    /// The user's community with the ID that a link has as its group.
+    /// The user's community or group with the ID that a link has as its group.
     pub(super) fn community(self, id: Option<Peer>) -> Result<Option<CommunityView>> {
-        match id.map(|id| self.0.snapshot()?.community(id)) {
+        match id.map(|id| self.0.snapshot()?.log(id)) {
             None | Some(Err(CommunityError::NotFound)) => Ok(None),
             Some(view) => view.map(Some).map_err(InvitationError::Community),
         }
@@ -49,7 +52,11 @@ impl Invitations<'_> {
 
     pub(super) fn community_state(self, id: GroupId) -> Result<Progress> {
         let Some(view) = self.community(Some(id.peer()))? else {
-            return Ok(Progress::of(InvitationState::Open));
+            let group = Group::load(self.0.home().store().read()?.private()?, id.peer())?;
+            return match group.is_some_and(|group| group.state == ChatState::Removed) {
+                true => Err(ChatError::NotInGroup.into()),
+                false => Ok(Progress::of(InvitationState::Open)),
+            };
         };
         Ok(match view.state {
             MemberState::Joining => Progress {
@@ -81,18 +88,45 @@ impl Invitations<'_> {
             .chain(peers);
         let begun = self.0.communities().write(|writer| {
             let known = Membership::load(writer.private(), *id)?;
+            if Group::is_taken(writer.private(), *id)? {
+                return Err(CommunityError::Chat(ChatError::Unknown));
+            }
             if known.is_none() {
                 membership::forget(writer, *id)?;
             }
-            let mut new = known.unwrap_or(Membership::new(*id, name, now));
+            let mut new = known.unwrap_or_else(|| match invitation.is_community {
+                true => Membership::new(*id, name, now),
+                false => Membership::of_group(*id, name, now),
+            });
             new.shared.is_private |= invitation.is_private;
             new.counter = counter;
             new.set_addresses(addresses.collect());
             use_link(&mut new, self.0.account(), invitation.ticket, &mut rng, now)
                 .map_err(FriendError::from)?;
-            new.begin(writer.private())
+            new.begin(writer.private())?;
+            let ledger = Ledger::open(writer, self.0.account(), *id, now)?;
+            Ok(ledger.map_or(Ok(()), |mut ledger| ledger.describe_group())?)
         });
-        begun.map_err(InvitationError::Community)
+        begun.map_err(InvitationError::of_log)
+    }
+
+    /// Has a group's link tell its maker that none of its holders has answered.
+    pub(super) fn ask_maker(self, invitation: &Invitation) -> Result<()> {
+        let from = invitation.link.account;
+        self.write(|_, writer| {
+            let private = writer.private();
+            let id = invitation.group.as_ref().ok_or(InvitationError::Damaged)?.0;
+            let Some(Membership { shared, .. }) = Membership::load(private, id)? else {
+                return Ok(());
+            };
+            if let Some((mut group, salt)) = Group::load(private, id.peer())?.zip(shared.salt) {
+                Membership::update(private, id, |one| one.has_asked_maker = true)?;
+                group.invitation = Some(groups::Invitation { from, salt });
+                group.pass = shared.pass;
+                group.save(private, self.0.account(), self.0.now())?;
+            }
+            Ok(())
+        })
     }
 
     /// Joins a community, and waits for a holder's answer and the first page. If none is within reach, the running node goes on.
@@ -104,6 +138,7 @@ impl Invitations<'_> {
     ) -> Result<()> {
         let id = invitation.group.as_ref().ok_or(InvitationError::Damaged)?.0;
         let is_new = self.community(Some(id.peer()))?.is_none();
+        let earlier = Group::load(self.0.home().store().read()?.private()?, id.peer())?;
         self.accept_community(invitation, text)?;
         let is_answered = || {
             self.0.snapshot().is_ok_and(|snapshot| {
@@ -112,24 +147,41 @@ impl Invitations<'_> {
                         .community_timeline(id.peer(), None, 1)
                         .is_ok_and(|page| !page.hits.is_empty())
                 };
-                snapshot
-                    .community(id.peer())
-                    .is_ok_and(|view| match view.state {
-                        MemberState::Joining => view.awaits_approval,
-                        MemberState::Refused => true,
-                        _ => view.has_history || has_posts(),
-                    })
+                snapshot.log(id.peer()).is_ok_and(|view| match view.state {
+                    MemberState::Joining => view.awaits_approval,
+                    MemberState::Refused => true,
+                    _ => view.has_history || has_posts(),
+                })
             })
         };
-        Box::pin(self.0.communities().sync_now(id, is_answered)).await;
+        if !Box::pin(self.0.communities().sync_now(id, is_answered)).await {
+            self.ask_maker(invitation)?;
+        }
         if let Some(denial) = self.community_state(id)?.refusal {
             if is_new {
-                self.write(|_, writer| Ok(membership::forget(writer, id)?))?;
+                self.write(|_, writer| {
+                    match &earlier {
+                        Some(group) => {
+                            group.save(writer.private(), self.0.account(), self.0.now())?
+                        }
+                        None => Group::forget(writer.private(), id)?,
+                    }
+                    Ok(membership::forget(writer, id)?)
+                })?;
             }
             return Err(denial.into());
         }
         let mut link = self.accepted_link(invitation, text)?;
         link.takes_place = takes_place || IN_BROWSER;
+        // A computer needs no place while it waits for approval.
+        if !IN_BROWSER && self.community_state(id)?.awaits_approval {
+            let code = guest_code(text).filter(|_| takes_place).map(str::to_owned);
+            return self.write(|_, writer| {
+                Ok(Membership::update(writer.private(), id, |one| {
+                    one.guest_code = code
+                })?)
+            });
+        }
         // A member can read and post without a mirror of their own.
         if let Err(error) = self.take_place(&link).await {
             tracing::debug!(%error, "could not become a guest of the link's mirror");
@@ -157,12 +209,12 @@ impl Invitations<'_> {
             .map(|one| one.entry)
             .filter(|one| one.content.pass.is_some_and(|pass| pass.link == key));
         Ok(Some(CommunityLink {
-            used: private.count_community_entries(&row, &Selection::Uses(key))?,
+            used: ledger::uses(private, &row, &state, key)?,
             approve: state.links.get(&key).is_some_and(|terms| terms.approve),
             requests: requests
                 .map(|one| (one.author, one.date.min(self.0.now()), one.content.name))
                 .collect(),
-            name: row.name,
+            name: Group::load(private, row.id.peer())?.map_or(row.name, |group| group.name),
         }))
     }
 
@@ -182,8 +234,13 @@ impl Invitations<'_> {
                 let private = reader.private()?;
                 let row = private.community(id)?.ok_or(InvitationError::NoLink)?;
                 let state = ledger::state(private, &row)?.ok_or(InvitationError::NoLink)?;
-                let unsent =
-                    private.count_community_entries(&row, &Selection::Local(row.delivered))?;
+                // A link's mirror admits people until it has the revocation.
+                let mut sent = row.delivered;
+                for mirror in links.iter().filter_map(|link| link.terms.mirror.as_ref()) {
+                    let progress = HolderState::load(private, &mirror.peer)?.progress;
+                    sent = sent.min(progress.get(&id).map_or(0, |one| one.sent));
+                }
+                let unsent = private.count_community_entries(&row, &Selection::Local(sent))?;
                 let is_closed = |link: &ManagedLink| !state.links.contains_key(&link.terms.key);
                 Ok::<_, InvitationError>(unsent == 0 && links.iter().all(is_closed))
             };
@@ -220,6 +277,10 @@ impl Invitations<'_> {
             .invitations()
             .set_join_button(id, &link, is_on));
         let not_found = InvitationError::Community(CommunityError::NotFound);
+        self.0
+            .snapshot()?
+            .community(id)
+            .map_err(InvitationError::Community)?;
         let (community, _) = self.moderated(Some(id))?.ok_or(not_found)?;
         if !is_on {
             return match self.join_button(community)? {
@@ -268,8 +329,20 @@ impl Invitations<'_> {
         Ok(all.find(|link| link.group == Some(id) && Some(link.terms.key) == key))
     }
 
-    /// The ID of a community that the user moderates, if that is what a new link is for.
+    /// The ID and the name of a community or a group that the user moderates, if that is what a new link is for.
     pub(super) fn moderated(self, id: Option<Peer>) -> Result<Option<(GroupId, String)>> {
+        if let Some(group) = id.map_or(Ok(None), |id| {
+            Group::load(self.0.home().store().read()?.private()?, id)
+        })? {
+            let own = self.0.account();
+            let is_admin = group.state(own) == ChatState::Joined
+                && group.members.get(&own).is_some_and(|one| one.is_admin);
+            return if is_admin {
+                Ok(Some((group.id, group.name)))
+            } else {
+                Err(ChatError::NotAdmin.into())
+            };
+        }
         let check = |view: CommunityView| match view.state {
             MemberState::Moderator => Ok((id_of(view.id)?, view.name)),
             _ => Err(CommunityError::NotModerator),

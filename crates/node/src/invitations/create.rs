@@ -14,20 +14,16 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
     tox::Peer,
 };
+use ourspace_wallet::SecretKey;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{InvitationError, Result, find, guest_code, with_code};
-use crate::handle::offload::offload;
 use crate::{
-    handle::{Invitations, daemon::Wake},
+    handle::{Invitations, daemon::Wake, offload::offload},
     home::ticket_keys,
     hosting::client::{self, Host},
     identity::device_key_of,
-    messages::{
-        ChatError,
-        groups::{Group, joining, manage},
-    },
     people::{
         friends::{FriendError, tickets},
         links::{Issued, ManagedLink},
@@ -212,11 +208,12 @@ impl Invitations<'_> {
     fn issue(self, options: LinkOptions, invite: &str) -> Result<LinkId> {
         options.check()?;
         self.check_admin(options.group)?;
-        let community = self.moderated(options.group)?;
+        let group = self.moderated(options.group)?;
+        let community = options
+            .group
+            .and_then(|id| self.0.snapshot().ok()?.community(id).ok());
         let is_community = community.is_some();
-        let is_private = self
-            .community(options.group)?
-            .is_some_and(|view| view.private);
+        let is_private = community.is_some_and(|view| view.private);
         if is_community && options.approve {
             return Err(InvitationError::CommunityApproval);
         }
@@ -226,11 +223,7 @@ impl Invitations<'_> {
         let mut rng = attach::rng()?;
         let reader = node.home().store().read()?;
         let private = reader.private()?;
-        let group = options
-            .group
-            .map_or(Ok(None), |id| Group::load(private, id))?;
-        let group = community.or(group.map(|one| (one.id, one.name().to_owned())));
-        // A group's roster has the link key. A friend's ticket counts only on the device that can check its tag.
+        // A log has the link key. A friend's ticket counts only on the device that can check its tag.
         let key = match group {
             Some(_) => rng.key().0.into(),
             None => {
@@ -264,7 +257,9 @@ impl Invitations<'_> {
         let (link, kept) = self.encode(invitation, invite, code.as_ref())?;
         let sealed = link_keys::seal(&secret.key(), &[], kept.as_bytes());
         let terms = LinkTerms {
-            key: joining::link_key(ticket)?.address(),
+            key: SecretKey::from_bytes(&ticket.link_key().0)
+                .map_err(|_| InvitationError::Damaged)?
+                .address(),
             id: secret.id(),
             uses: options.uses.or(group.is_none().then_some(1)),
             expires,
@@ -287,7 +282,7 @@ impl Invitations<'_> {
             url: None,
             is_spare: false,
         });
-        self.store_new(&row, ticket, now).map(|()| row.terms.id)
+        self.store_new(&row, ticket).map(|()| row.terms.id)
     }
 
     /// The long form of a new link, and the form that its mirror keeps.
@@ -299,13 +294,9 @@ impl Invitations<'_> {
     ) -> Result<(String, String)> {
         let node = self.0;
         let own = node.account();
-        // A community's link also works through its other mirrors.
+        // A link to a log also works through its other mirrors.
         let mut mirrors = Vec::new();
-        if let Some((id, _)) = invitation
-            .group
-            .as_ref()
-            .filter(|_| invitation.is_community)
-        {
+        if let Some((id, _)) = &invitation.group {
             mirrors = node
                 .communities()
                 .mirror_addresses(*id)
@@ -330,24 +321,18 @@ impl Invitations<'_> {
     }
 
     /// Stores a new link, and for a group or a community signs its authorization.
-    fn store_new(self, row: &ManagedLink, ticket: Ticket, now: Millis) -> Result<()> {
-        if let Some(id) = row.group.filter(|_| row.is_community) {
-            let created = self.0.communities().edit(id, |editor| {
-                editor.create_link(&row.terms, ticket)?;
-                Ok(editor.ledger.writer.private().put_document(row)?)
-            });
-            return created.map_err(InvitationError::Community);
-        }
-        self.write(|home, writer| {
-            writer.private().put_document(row)?;
-            let Some(id) = row.group else {
-                return Ok(());
-            };
-            let group = Group::load(writer.private(), id.peer())?.ok_or(ChatError::Unknown)?;
-            Ok(manage::edit(home, writer, group, now, |editor| {
-                editor.create_link(row.terms.clone())
-            })?)
-        })
+    fn store_new(self, row: &ManagedLink, ticket: Ticket) -> Result<()> {
+        let Some(id) = row.group else {
+            return self.write(|_, writer| Ok(writer.private().put_document(row)?));
+        };
+        let created = self.0.communities().edit(id, |editor| {
+            if !row.is_community {
+                editor.check_new_link()?;
+            }
+            editor.create_link(&row.terms, ticket)?;
+            Ok(editor.ledger.writer.private().put_document(row)?)
+        });
+        created.map_err(InvitationError::of_log)
     }
 
     /// Gives a new link to its mirror. If that fails, the running node tries again.
@@ -359,10 +344,7 @@ impl Invitations<'_> {
         }
         self.0.daemon().wake(Wake::Changed);
         let link = self.load(&id)?;
-        if let Some(community) = link
-            .group
-            .filter(|_| link.is_community && link.terms.mirror.is_some())
-        {
+        if let Some(community) = link.group.filter(|_| link.terms.mirror.is_some()) {
             self.0.communities().deliver(community).await;
         }
         self.describe(&id, None)
@@ -372,7 +354,9 @@ impl Invitations<'_> {
     fn describe(self, id: &LinkId, current: Option<&str>) -> Result<NewInvitation> {
         let link = self.load(id)?;
         let mut issued = link.issued.clone().ok_or(InvitationError::NoLink)?;
-        if let Some(current) = current.filter(|_| !link.is_community) {
+        if let Some(current) = current
+            .filter(|_| link.group.is_none() || !link.is_community && link.terms.mirror.is_none())
+        {
             let invitation = Invitation {
                 link: current.parse().map_err(InvitationError::Link)?,
                 ..find(&issued.link)?

@@ -11,30 +11,25 @@ use ourspace_protocol::{
     feed::clean,
     host::{
         Blob, PairingCode, Refusal,
-        call::{AnonymousCall, Reply, SignedCall},
-        invitation::{Denial, GRACE_PERIOD, Preview, Sync},
+        call::{Reply, SignedCall},
+        invitation::{Denial, GRACE_PERIOD, Preview},
     },
 };
 
 use super::{InvitationError, InvitationState, InvitationView, Result, find, guest_code};
-use crate::handle::offload::offload;
 use crate::{
-    handle::Invitations,
+    handle::{Invitations, offload::offload},
     hosting::{
         HostCall, HostError, MirrorAddress, MirrorOffer,
         client::{
             self,
-            link_client::{self, CALL_TIMEOUT, MAX_PAGES, NOTE_NAME_BYTES},
+            link_client::{CALL_TIMEOUT, NOTE_NAME_BYTES},
         },
         server::operator,
     },
-    messages::{
-        contacts,
-        groups::{joining, manage},
-    },
     people::{
         friends::{self, DefaultAudience, FriendError, default_audience},
-        links::{AcceptedLink, ManagedLink},
+        links::AcceptedLink,
     },
     reading::read,
 };
@@ -164,7 +159,7 @@ impl Invitations<'_> {
         let invitation = find(text)?;
         let code = own_code(&invitation, text);
         let is_new = view.state == InvitationState::Open;
-        if invitation.is_community && is_new && (code.is_some() || !IN_BROWSER) {
+        if invitation.group.is_some() && is_new && (code.is_some() || !IN_BROWSER) {
             let takes_place = takes_place && view.place.is_some();
             Box::pin(self.join_community(&invitation, text, takes_place)).await?;
             return self.accepted(text);
@@ -179,7 +174,7 @@ impl Invitations<'_> {
         let Some(code) = code.filter(|_| is_new) else {
             return self.accept(text);
         };
-        self.check_group_limit(&invitation)?;
+
         let mut link = self.accepted_link(&invitation, text)?;
         link.takes_place = IN_BROWSER || takes_place && view.place.is_some();
         match self.enter(link.clone(), &code.peer).await {
@@ -201,8 +196,10 @@ impl Invitations<'_> {
             return Ok(view);
         }
         let invitation = find(text)?;
-        match invitation.is_community {
-            true => self.accept_community(&invitation, text)?,
+        match invitation.group.is_some() {
+            true => self
+                .accept_community(&invitation, text)
+                .and_then(|()| self.ask_maker(&invitation))?,
             false => self.present(self.accepted_link(&invitation, text)?, &invitation)?,
         }
         self.accepted(text)
@@ -222,14 +219,6 @@ impl Invitations<'_> {
             self.accept(text)?;
         }
         Ok(())
-    }
-
-    /// A link's use must not be spent on someone who cannot join another group.
-    fn check_group_limit(self, invitation: &Invitation) -> Result<()> {
-        let reader = self.0.home().store().read()?;
-        let check =
-            |(id, _): &(_, _)| manage::check_group_limit(reader.private()?, self.0.account(), *id);
-        Ok(invitation.group.as_ref().map_or(Ok(()), check)?)
     }
 
     pub(super) fn accepted_link(self, invitation: &Invitation, text: &str) -> Result<AcceptedLink> {
@@ -262,14 +251,9 @@ impl Invitations<'_> {
         })
     }
 
-    /// Stores an accepted link in place of an earlier one to the same group or friend.
-    fn store(self, link: &AcceptedLink, invitation: &Invitation) -> Result<()> {
-        let now = self.0.now();
-        self.write(|home, writer| {
-            if let Some(group) = &invitation.group {
-                let ticket = link.is_presented.then_some(invitation.ticket);
-                joining::await_invitation(home, writer, now, link.inviter, group, ticket)?;
-            }
+    /// Stores an accepted link in place of an earlier one to the same friend.
+    fn store(self, link: &AcceptedLink) -> Result<()> {
+        self.write(|_, writer| {
             forget(writer.private(), link)?;
             Ok(writer.private().put_document(link)?)
         })
@@ -279,22 +263,20 @@ impl Invitations<'_> {
     fn present(self, mut link: AcceptedLink, invitation: &Invitation) -> Result<()> {
         link.is_presented = true;
         self.greet(invitation)?;
-        self.store(&link, invitation)?;
+        self.store(&link)?;
         self.find_inviter(invitation)
     }
 
-    /// For a friend's invitation, sends the friend request. For a group's, prepares the contacts.
+    /// Sends the friend request.
     fn greet(self, invitation: &Invitation) -> Result<()> {
-        let inviter = invitation.link.account;
         let now = self.0.now();
-        self.0.writable(|node| match invitation.group {
-            Some(_) => Ok(contacts::refresh(node.home(), node.account(), now).map(drop)?),
-            None => Ok(friends::invitations::accept(
+        self.0.writable(|node| {
+            Ok(friends::invitations::accept(
                 node.home(),
                 now,
-                inviter,
+                invitation.link.account,
                 invitation.ticket,
-            )?),
+            )?)
         })
     }
 
@@ -347,8 +329,8 @@ impl Invitations<'_> {
             secret: ticket.short_secret().guest_secret(),
             note: Blob(note.map_err(FriendError::from)?),
         };
-        let token = match self.0.call_as_user(&mirror, &call, CALL_TIMEOUT).await? {
-            Reply::Admitted { token } => token,
+        match self.0.call_as_user(&mirror, &call, CALL_TIMEOUT).await? {
+            Reply::Admitted => {}
             Reply::Denied(denial) => return Err(denial.into()),
             Reply::Pending(version) => {
                 let is_known = std::mem::replace(&mut link.awaits_approval, true);
@@ -356,81 +338,19 @@ impl Invitations<'_> {
                 link.mirrors.retain(|other, _| other == peer);
                 return match is_known {
                     true => self.write(|_, writer| Ok(writer.private().put_document(&link)?)),
-                    false => self.store(&link, &invitation),
+                    false => self.store(&link),
                 };
             }
             _ => return Err(HostError::from(Refusal::Other).into()),
-        };
+        }
         if !has_place && !self.take_place(&link).await? && IN_BROWSER {
             return Err(Denial::MirrorFull.into());
         }
-        if invitation.group.is_some() || !link.is_presented {
+        if !link.is_presented {
             self.greet(&invitation)?;
         }
-        if invitation.group.is_some() {
-            self.join_group(&invitation, &link, &mirror, token).await?;
-        } else {
-            self.write(|_, writer| Ok(forget(writer.private(), &link)?))?;
-        }
+        self.write(|_, writer| Ok(forget(writer.private(), &link)?))?;
         self.find_inviter(&invitation)
-    }
-
-    /// Reads a link's log, signs the user's `join`, and appends that.
-    async fn join_group(
-        self,
-        invitation: &Invitation,
-        link: &AcceptedLink,
-        mirror: &MirrorAddress,
-        token: [u8; 32],
-    ) -> Result<()> {
-        let ticket = invitation.ticket;
-        let mut sync = Sync {
-            id: link.id,
-            token,
-            ..Sync::default()
-        };
-        let mut payloads = Vec::new();
-        let mut version = None;
-        for _ in 0..MAX_PAGES {
-            let call = AnonymousCall::Sync(sync.clone());
-            let Reply::Log(log) = self.0.call_mirror(mirror, &call, CALL_TIMEOUT).await? else {
-                return Err(Denial::NotFound.into());
-            };
-            payloads.extend(link_client::payloads(&ticket.log_key(), &log.records));
-            sync.from += u32::try_from(log.records.len()).unwrap_or_default();
-            version = Some(log.version);
-            if log.records.is_empty() || sync.from >= log.count.min(link_client::MAX_RECORDS) {
-                break;
-            }
-        }
-        // Its maker has yet to upload the log.
-        payloads.first().ok_or(HostError::Unreachable)?;
-        let key = joining::link_key(ticket)?.address();
-        let now = self.0.safe_time();
-        self.write(|home, writer| {
-            let private = writer.private();
-            let group = joining::group_of(private, link.group.unwrap_or_default())?;
-            let (logged, joined) = manage::edit(home, writer, group, now, |editor| {
-                Ok((
-                    editor.receive_log(key, &payloads, true)?,
-                    editor.join_by_link(ticket)?,
-                ))
-            })?;
-            // A refusal undoes the transaction, so it leaves no list of members behind.
-            joined?;
-            forget(private, link)?;
-            Ok(ManagedLink::update(private, &link.id, |link| {
-                link.hosted = Default::default();
-                link.hosted.logged.extend(logged);
-                link.hosted.version = version;
-                link.hosted.read = sync.from;
-                link.hosted.count = sync.from;
-            })?)
-        })?;
-        if let Err(error) = self.sync_link(link.id, false).await {
-            tracing::debug!(%error, "could not announce the join yet");
-        }
-        Ok(())
     }
 
     /// Whether an accepted link has expired while its mirror has not decided. No watch reports that.
@@ -451,7 +371,6 @@ impl Invitations<'_> {
             Err(error) if is_certain && !is_overdue => return Err(error),
             Err(_) => None,
         };
-        let own = self.0.account();
         let now = self.0.now();
         self.write(|_, writer| {
             let private = writer.private();
@@ -463,27 +382,22 @@ impl Invitations<'_> {
                 link.is_presented && matches!(one, Denial::NotFound | Denial::Expired)
             };
             match denial.filter(|one| !is_left_to_inviter(one)) {
-                Some(denial) => joining::deny(writer, own, now, link, denial)?,
-                None if !link.is_presented => {
-                    joining::deny(writer, own, now, link, Denial::Expired)?
-                }
-                None => {
-                    link.mirrors.remove(peer);
-                    private.put_document(&link)?;
-                }
+                Some(denial) => link.deny(denial, now),
+                None if !link.is_presented => link.deny(Denial::Expired, now),
+                None => drop(link.mirrors.remove(peer)),
             }
-            Ok(())
+            Ok(private.put_document(&link)?)
         })
     }
 }
 
-/// Deletes the accepted links to the same group or friend as `link`.
+/// Deletes the accepted links to the same friend as `link`.
 fn forget(
     private: ourspace_store::Private<'_>,
     link: &AcceptedLink,
 ) -> std::result::Result<(), ourspace_store::StoreError> {
     for old in private.documents::<AcceptedLink>()? {
-        if old.group == link.group && (old.group.is_some() || old.inviter == link.inviter) {
+        if old.group.is_none() && old.inviter == link.inviter {
             private.remove_document::<AcceptedLink>(&old.id)?;
         }
     }

@@ -8,8 +8,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
     tox::Peer,
 };
-use ourspace_store::Private;
-use ourspace_store::Writer;
+use ourspace_store::{Private, Writer};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,10 +17,6 @@ use crate::{
     handle::{Invitations, daemon::Wake, offload::offload},
     identity::device_key_of,
     messages::contacts,
-    messages::{
-        ChatError, ChatState,
-        groups::{Group, links, manage},
-    },
     people::{
         friends::{self, FriendError, FriendState, roster, tickets},
         links::{AcceptedLink, ManagedLink},
@@ -87,7 +82,6 @@ impl Invitations<'_> {
     }
 
     pub(super) fn open_links(self, only: Option<Peer>) -> Result<Vec<(ManagedLink, OpenLink)>> {
-        let own = self.0.account();
         let now = self.0.now();
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
@@ -98,20 +92,9 @@ impl Invitations<'_> {
             if !is_open || only.is_some() && peer != only || self.is_void(private, &link)? {
                 continue;
             }
-            let group = peer.map_or(Ok(None), |id| Group::load(private, id))?;
-            let mut users = &link.friends | &link.hosted.admitted;
-            if let Some(group) = &group {
-                if !group.roster.is_admin(own) || group.state(own) != ChatState::Joined {
-                    continue;
-                }
-                let open = group.roster.links.get(&link.terms.key);
-                users.extend(open.iter().flat_map(|one| &one.users));
-            }
-            let community = match link.is_community {
-                true => self.community_link(private, &link)?,
-                false => None,
-            };
-            if link.is_community && community.is_none() {
+            let users = &link.friends | &link.hosted.admitted;
+            let community = self.community_link(private, &link)?;
+            if link.group.is_some() && community.is_none() {
                 continue;
             }
             let used = community.as_ref().map_or(users.len(), |one| one.used);
@@ -129,10 +112,8 @@ impl Invitations<'_> {
                 .filter(|_| link.terms.approve || link.needs_confirmation());
             let direct = direct.map(|one| (one.account, one.name.clone(), one.date));
             for (account, name, date) in direct.chain(link.hosted.applicants.clone()) {
-                let is_in = match &group {
-                    Some(group) => group.has(account),
-                    None => roster::state_of(private, account)? == Some(FriendState::Friends),
-                };
+                let is_in = link.group.is_some()
+                    || roster::state_of(private, account)? == Some(FriendState::Friends);
                 let is_decided = match link.needs_confirmation() {
                     true => roster::state_of(private, account)? != Some(FriendState::Incoming),
                     false => link.decisions.contains_key(&account) || users.contains(&account),
@@ -156,9 +137,7 @@ impl Invitations<'_> {
                 id: link.short_id(),
                 group: peer,
                 community: peer.filter(|_| link.is_community),
-                group_name: community
-                    .map(|one| one.name)
-                    .or(group.map(|group| group.name().to_owned())),
+                group_name: community.map(|one| one.name),
                 made_by: link.by,
                 created: rfc3339(link.created),
                 expires: rfc3339(link.terms.expires),
@@ -235,7 +214,7 @@ impl Invitations<'_> {
         self.revoke_links(&all).await
     }
 
-    /// Closes links on their mirrors first, so that a group's revocation keeps every member whom they have admitted.
+    /// Closes links on their mirrors, and then in their log.
     async fn revoke_links(self, all: &[ManagedLink]) -> Result<bool> {
         let now = self.0.safe_time();
         self.write(|_, writer| {
@@ -247,24 +226,8 @@ impl Invitations<'_> {
         })?;
         let mut unreachable = Vec::new();
         self.try_sync(all, &mut unreachable).await;
-        self.write(|home, writer| {
-            for link in all {
-                let group = link.group.map(|id| id.peer());
-                if let Some(group) =
-                    group.map_or(Ok(None), |id| Group::load(writer.private(), id))?
-                {
-                    manage::edit(home, writer, group, now, |editor| {
-                        editor.revoke_link(link.terms.key)
-                    })?;
-                }
-            }
-            Ok(())
-        })?;
         let mut is_closed = unreachable.is_empty();
-        if let Some(id) = all
-            .iter()
-            .find_map(|link| link.group.filter(|_| link.is_community))
-        {
+        if let Some(id) = all.iter().find_map(|link| link.group) {
             is_closed = self.close_community_links(id, all).await?;
         }
         self.try_sync(all, &mut unreachable).await;
@@ -316,13 +279,13 @@ impl Invitations<'_> {
         let account = request.account;
         let now = self.0.safe_time();
         let mut link = self.load(id)?;
-        if let Some(community) = link.group.filter(|_| link.is_community) {
+        if let Some(community) = link.group {
             let answered = self.0.communities().edit(community, |editor| {
                 editor.answer_request(account, is_approved)
             });
-            return answered.map_err(InvitationError::Community);
+            return answered.map_err(InvitationError::of_log);
         }
-        if link.group.is_none() && is_approved {
+        if is_approved {
             if !link.needs_confirmation() && !link.take_use(account) {
                 return Err(Denial::UsedUp.into());
             }
@@ -334,24 +297,13 @@ impl Invitations<'_> {
             self.0
                 .writable(|node| friends::manage::remove(node.home(), now, &[account]))?;
         }
-        self.write(|home, writer| {
+        self.write(|_, writer| {
             let private = writer.private();
-            if let Some(id) = link.group.filter(|_| is_approved) {
-                let group = Group::load(private, id.peer())?.ok_or(ChatError::Unknown)?;
-                let admitted = manage::edit(home, writer, group, now, |editor| {
-                    editor.admit(link.terms.key, account)
-                })?;
-                admitted.map_err(|denial| match denial {
-                    Denial::GroupFull => ChatError::Full.into(),
-                    Denial::Declined => InvitationError::Banned,
-                    denial => InvitationError::Denied(denial),
-                })?;
-            }
             if is_approved && !request.display_name.is_empty() {
                 writer.tell_name(account, &request.display_name, now)?;
             }
             Ok(ManagedLink::update(private, id, |link| {
-                if link.group.is_none() && is_approved {
+                if is_approved {
                     link.take_use(account);
                 }
                 if link.terms.mirror.is_some() && !link.needs_confirmation() {
@@ -381,17 +333,6 @@ impl Invitations<'_> {
                 .into_iter()
                 .for_each(|account| node.daemon().find(account, Vec::new()));
         }
-        let time = || node.confirmed_time().unwrap_or(0);
-        if links::has_tasks(
-            node.home().store().read()?.private()?,
-            node.account(),
-            node.now(),
-            time,
-        )? {
-            let now = node.safe_time();
-            let time = time();
-            self.write(|home, writer| Ok(links::run_tasks(home, writer, now, time)?))?;
-        }
         if friends::invitations::send_answers(node.home(), || node.safe_time())? {
             node.daemon().wake(Wake::Changed);
         }
@@ -413,7 +354,16 @@ impl Invitations<'_> {
         }
         let mut accepted = Vec::new();
         for link in private.documents::<AcceptedLink>()? {
-            let is_done = link.mirrors.is_empty() && self.has_admitted(private, &link)?;
+            // Version 0.5 waited in this way for a group too.
+            if link.group.is_some()
+                && link.denial.is_none()
+                && let Err(error) = self.accept(&link.link)
+            {
+                tracing::debug!(%error, "could not accept a group's link again");
+            }
+            let is_done = link.group.is_some()
+                || link.mirrors.is_empty()
+                    && roster::state_of(private, link.inviter)? == Some(FriendState::Friends);
             accepted
                 .extend((is_done || link.ends < now && link.ends < *confirmed).then_some(link.id));
         }

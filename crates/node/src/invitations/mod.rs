@@ -5,7 +5,7 @@
 //! manage        lists and revokes links, and approves those who use them
 //! join          accepts a link
 //! sync          keeps links in step with their mirrors
-//! communities   what differs for a community's link
+//! communities   what differs for the link of a community or a group
 //! ```
 
 mod communities;
@@ -24,7 +24,7 @@ use ourspace_protocol::{
     link::LinkError,
     tox::Peer,
 };
-use ourspace_store::{Private, Writer};
+use ourspace_store::Writer;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -32,16 +32,12 @@ pub use self::{
     create::{LinkOptions, NewInvitation},
     manage::{LinkRequest, OpenLink},
 };
-use crate::handle::offload::offload;
 use crate::{
     communities::CommunityError,
-    handle::{Invitations, daemon::Wake},
+    handle::{Invitations, daemon::Wake, offload::offload},
     home::Home,
     hosting::{HostError, MirrorOffer, server::operator},
-    messages::{
-        ChatError, ChatState, MessageError,
-        groups::{Group, joining},
-    },
+    messages::{ChatError, MessageError},
     people::{
         friends::{FriendError, FriendState, roster, tickets},
         links::{AcceptedLink, ManagedLink},
@@ -127,6 +123,16 @@ pub enum InvitationError {
 impl<E: Into<ChatError>> From<E> for InvitationError {
     fn from(error: E) -> Self {
         Self::Chat(error.into())
+    }
+}
+
+impl InvitationError {
+    /// An error of a community's or a group's log.
+    fn of_log(error: CommunityError) -> Self {
+        match error {
+            CommunityError::Chat(error) => Self::Chat(error),
+            error => Self::Community(error),
+        }
     }
 }
 
@@ -279,7 +285,7 @@ impl Invitations<'_> {
         // A request is encrypted to the inviter's devices, which only their record names.
         let unsent = state == InvitationState::Waiting
             && !awaits_approval
-            && (invitation.is_community
+            && (invitation.group.is_some()
                 || reader.heads(account)?.newest().is_none()
                 || reader.notice_recipients()?.contains(&(account, true)));
         let hosts = self.0.hosts();
@@ -320,53 +326,25 @@ impl Invitations<'_> {
         Ok(shown.collect())
     }
 
-    /// Whether the user is in the group of an accepted link, or the friend of its maker.
-    fn has_admitted(self, private: Private<'_>, link: &AcceptedLink) -> Result<bool> {
-        let own = self.0.account();
-        Ok(match link.group {
-            Some(id) => Group::load(private, id.peer())?.is_some_and(|group| group.has(own)),
-            None => roster::state_of(private, link.inviter)? == Some(FriendState::Friends),
-        })
-    }
-
     fn progress(self, invitation: &Invitation) -> Result<Progress> {
         use InvitationState::{Accepted, Open, Used, Waiting};
-        if let Some((id, _)) = invitation
-            .group
-            .as_ref()
-            .filter(|_| invitation.is_community)
-        {
+        if let Some((id, _)) = &invitation.group {
             return self.community_state(*id);
         }
-        let own = self.0.account();
         let inviter = invitation.link.account;
         let ticket = invitation.ticket;
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let link = private.document::<AcceptedLink>(&ticket.short_secret().id())?;
         let denial = link.as_ref().and_then(|link| link.denial);
-        let mut awaits_approval = link.is_some_and(|link| link.awaits_approval);
-        let state = if let Some((id, _)) = invitation.group {
-            let group = Group::load(private, id.peer())?.unwrap_or_default();
-            let is_joining = group.state(own) == ChatState::Joined;
-            awaits_approval &= is_joining;
-            match joining::unanswered(private, own, &group)? {
-                _ if group.was_expelled(own) => return Err(ChatError::NotInGroup.into()),
-                _ if group.has(own) && is_joining => Accepted,
-                Some(request) if request == (inviter, ticket) => Waiting,
-                _ => Open,
-            }
-        } else {
-            let is_refused = tickets::is_refused(private, inviter, ticket)?;
-            match (roster::state_of(private, inviter)?, is_refused) {
-                (Some(FriendState::Friends), _) => Accepted,
-                (Some(FriendState::Requested), Some(true)) => Used,
-                (Some(FriendState::Requested), Some(false)) if denial == Some(Denial::UsedUp) => {
-                    Used
-                }
-                (Some(FriendState::Requested), Some(false)) => Waiting,
-                _ => Open,
-            }
+        let awaits_approval = link.is_some_and(|link| link.awaits_approval);
+        let is_refused = tickets::is_refused(private, inviter, ticket)?;
+        let state = match (roster::state_of(private, inviter)?, is_refused) {
+            (Some(FriendState::Friends), _) => Accepted,
+            (Some(FriendState::Requested), Some(true)) => Used,
+            (Some(FriendState::Requested), Some(false)) if denial == Some(Denial::UsedUp) => Used,
+            (Some(FriendState::Requested), Some(false)) => Waiting,
+            _ => Open,
         };
         Ok(match state {
             Open | Waiting if denial.is_some() => Progress::refused(denial),
@@ -379,15 +357,9 @@ impl Invitations<'_> {
     }
 
     fn check_admin(self, group: Option<Peer>) -> Result<()> {
-        if self.moderated(group)?.is_some() {
-            return Ok(());
-        }
-        let own = self.0.account();
-        let chat = group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
-        let mut members = chat.iter().flat_map(|chat| &chat.members);
-        match chat.is_none() || members.any(|one| one.account == own && one.admin) {
+        match self.moderated(group)?.is_some() == group.is_some() {
             true => Ok(()),
-            false => Err(ChatError::NotAdmin.into()),
+            false => Err(ChatError::Unknown.into()),
         }
     }
 

@@ -16,7 +16,7 @@ use crate::{
         HostError, MirrorAddress,
         client::{
             self,
-            link_client::{self, CALL_TIMEOUT, MAX_PAGES, Plan},
+            link_client::{self, CALL_TIMEOUT, MAX_ROUNDS, Plan},
         },
     },
     people::links::{AcceptedLink, ManagedLink},
@@ -45,15 +45,14 @@ impl Invitations<'_> {
     fn plan(self, id: &LinkId) -> Result<Option<Plan>> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
-        let plan = |link| link_client::plan(private, self.0.account(), &link, self.0.now());
         Ok(private
             .document::<ManagedLink>(id)?
-            .map_or(Ok(None), plan)?)
+            .and_then(|link| link_client::plan(&link, self.0.now())))
     }
 
     /// Exchanges what is due about a link with its mirror. `is_outdated` says that the mirror has changes.
     pub(super) async fn sync_link(self, id: LinkId, mut is_outdated: bool) -> Result<()> {
-        for _ in 0..MAX_PAGES {
+        for _ in 0..MAX_ROUNDS {
             let is_forced = std::mem::take(&mut is_outdated);
             let Some(plan) = self.plan(&id)?.filter(|plan| plan.is_due || is_forced) else {
                 break;
@@ -68,8 +67,8 @@ impl Invitations<'_> {
             let call = AnonymousCall::Sync(plan.sync.clone());
             let reply = self.0.call_mirror(&mirror, &call, CALL_TIMEOUT).await?;
             let now = self.0.now();
-            self.write(|home, writer| match reply {
-                Reply::Log(log) => Ok(link_client::apply(home, writer, now, &plan, &log)?),
+            self.write(|_, writer| match reply {
+                Reply::Log(log) => Ok(link_client::apply(writer.private(), now, &plan, &log)?),
                 Reply::Denied(_) => Ok(link_client::note_missing(writer.private(), &id, &plan)?),
                 _ => Err(HostError::from(Refusal::Other).into()),
             })?;
@@ -110,7 +109,7 @@ impl Invitations<'_> {
     pub(crate) fn mirrors(self) -> Result<BTreeSet<String>> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
-        let plans = link_client::plans(private, self.0.account(), None, self.0.now())?;
+        let plans = link_client::plans(private, None, self.0.now())?;
         let accepted = private.documents::<AcceptedLink>()?.into_iter();
         let managed = plans.into_iter().map(|plan| plan.mirror.peer);
         Ok(managed
@@ -122,8 +121,8 @@ impl Invitations<'_> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let mut accepted = private.documents::<AcceptedLink>()?;
-        accepted.retain(|link| link.mirrors.contains_key(peer));
-        let plans = link_client::plans(private, self.0.account(), Some(peer), self.0.now())?;
+        accepted.retain(|link| link.group.is_none() && link.mirrors.contains_key(peer));
+        let plans = link_client::plans(private, Some(peer), self.0.now())?;
         Ok((plans, accepted))
     }
 
@@ -164,19 +163,6 @@ impl Invitations<'_> {
             mirror,
             links: links.take(MAX_WATCHED).collect(),
         }))
-    }
-
-    /// Waits until a watched link changes, or the mirror ends the wait. Returns the versions of the changed ones.
-    pub(crate) async fn watch(self, watched: Watched) -> Result<BTreeMap<LinkId, Version>> {
-        let call = AnonymousCall::Watch(watched.links);
-        match self
-            .0
-            .call_mirror(&watched.mirror, &call, 3 * CALL_TIMEOUT)
-            .await?
-        {
-            Reply::Versions(all) => Ok(all.into_iter().collect()),
-            _ => Err(HostError::from(Refusal::Other).into()),
-        }
     }
 }
 

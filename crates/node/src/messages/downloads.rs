@@ -13,8 +13,10 @@ use ourspace_e2ee::{
     chat::{MAX_FILE, MAX_WANTED, MessageId},
     message::Packet,
 };
-use ourspace_platform::fs::{FileExt as _, private_file};
-use ourspace_platform::task::spawn_thread;
+use ourspace_platform::{
+    fs::{FileExt as _, private_file},
+    task::spawn_thread,
+};
 use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
@@ -25,7 +27,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Delivery, FileState, Private, StoreError, StoredMessage};
 
-use super::{MessageError, files, groups::exchange::takes_part, history, link::Link, outbox::Here};
+use super::{MessageError, files, history, link::Link, outbox::Here};
 use crate::home::Home;
 
 const FOLDER: &str = "downloads";
@@ -72,7 +74,7 @@ fn set_state(home: &Home, number: i64, state: FileState) -> Result<(), StoreErro
 /// Whether an account's devices may have a message's file.
 fn is_source(private: Private<'_>, here: Here, account: Account, message: &StoredMessage) -> bool {
     !files::is_foreign(message)
-        && (account == here.own || takes_part(private, account, message).unwrap_or(false))
+        && files::is_shared_with(private, here.own, account, message).unwrap_or(false)
 }
 
 fn cancel(link: &Link, (key, id): Transfer) {

@@ -108,14 +108,14 @@ pub enum ChatError {
     #[error("this group has had the maximum of 100 owners; create a new one")]
     TooManyOwners,
     /// Too many members.
-    #[error("a group can have at most 50 members, including those who are invited")]
+    #[error("a group can have at most 1,000 members, including those who are invited")]
     Full,
     /// Too many groups.
-    #[error("you can be in at most 20 groups; leave one first")]
+    #[error("you can be in at most 200 groups; leave one first")]
     TooManyGroups,
-    /// Too many operations.
-    #[error("you have made the maximum of 1,000 changes to this group; create a new one")]
-    TooManyChanges,
+    /// The log is not here yet.
+    #[error("this group has not reached this device yet; keep your node running")]
+    NotSynced,
     /// The name is blank or too long.
     #[error("a group's name must have 1 to 80 characters")]
     Name,

@@ -7,7 +7,7 @@ use ourspace_e2ee::{
     file::{Cipher, Decryptor, Encryptor, FileKey},
 };
 use ourspace_media::{Heif, Kind};
-use ourspace_protocol::{feed::clean, tox::Peer};
+use ourspace_protocol::{account::Account, feed::clean, tox::Peer};
 use ourspace_store::{
     FileState, KeptFile, MessageBody, MessageFile, Private, Reader, Stage, StoreError,
     StoredMessage,
@@ -172,6 +172,19 @@ pub(crate) fn is_foreign(message: &StoredMessage) -> bool {
         .body
         .file()
         .is_some_and(|file| file.secret.is_none())
+}
+
+/// Whether an account's devices exchange a message's file over Tox. A group's files go through its holders.
+pub(super) fn is_shared_with(
+    private: Private<'_>,
+    own: Account,
+    account: Account,
+    message: &StoredMessage,
+) -> Result<bool, StoreError> {
+    Ok(match message.peer {
+        Peer::Group(_) => false,
+        peer => account == own || peer == Peer::Account(account) && private.is_contact(peer)?,
+    })
 }
 
 fn stored(size: u64, secret: FileKey) -> MessageBody {

@@ -1,15 +1,15 @@
 //! The keys with which a recipient's mirror recognizes a new message, without reading it (spec 15.6).
 
-use ourspace_e2ee::{Key, group::GroupId};
+use ourspace_e2ee::Key;
 use ourspace_protocol::{
-    account::Account, eip712::TypedData as _, hash::sha256, record::SignedRecord, tox::Peer,
+    account::Account, eip712::TypedData as _, record::SignedRecord, tox::Peer,
 };
 use ourspace_store::{Private, StoreError};
 use ourspace_wallet::SecretKey;
 
 const LABEL: &[u8] = b"ourspace/hint/1";
 
-/// This device's keys in a conversation: one for a group, or else one for each device of the other account.
+/// This device's keys in a conversation: one for each device of the other account.
 pub(crate) fn keys(
     private: Private<'_>,
     device: &SecretKey,
@@ -35,13 +35,6 @@ pub(crate) fn keys(
             });
             Ok(keys.collect())
         }
-        Peer::Group(id) => Ok(Vec::from_iter(group_key(private, GroupId(id))?)),
-        Peer::Tox(_) => Ok(Vec::new()),
+        Peer::Group(_) | Peer::Tox(_) => Ok(Vec::new()),
     }
-}
-
-/// A group's key. Its ID would not do, because invitation links show it.
-pub(crate) fn group_key(private: Private<'_>, group: GroupId) -> Result<Option<Key>, StoreError> {
-    let first = private.first_operation(group)?;
-    Ok(first.map(|id| Key(sha256(&[LABEL, &id.0].concat()))))
 }

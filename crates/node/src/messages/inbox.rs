@@ -1,18 +1,18 @@
-//! Reads the Tox IDs, chat pair keys and outboxes in the feeds of contacts, group members and the user.
+//! Reads the Tox IDs, chat pair keys and outboxes in the feeds of contacts and the user.
 
 use ourspace_e2ee::{
     Invalid, Type,
     call::Signal,
     chat::{self, Batch},
     device::ToxDevice,
-    envelope,
+    envelope, group,
     post::PostId,
     prekey,
 };
 use ourspace_protocol::carrier::Carrier;
 use ourspace_store::{CarrierState, Writer};
 
-use super::{MessageError, groups::exchange, history, readers::Here};
+use super::{MessageError, history, readers::Here};
 use crate::{
     home::{Home, changes::of_messages},
     people::friends::{prekeys::Prekeys, receive::VAULT},
@@ -118,8 +118,9 @@ fn outbox(
         private.pair_keys(account)?,
     ]
     .concat();
-    // The user's own feed also has the operations of their groups, outside any outbox.
-    let envelopes = if account == here.own && Type::of(payload) == Some(Type::Envelope) {
+    // Version 0.5 kept the operations of the user's groups in their own feed, outside any outbox.
+    let is_from_vault = account == here.own && Type::of(payload) == Some(Type::Envelope);
+    let envelopes = if is_from_vault {
         pairs.extend(private.pair_keys(VAULT)?);
         Ok(vec![payload])
     } else {
@@ -147,14 +148,19 @@ fn outbox(
         if !more.calls.is_empty() && here.may_call(private, account)? {
             signals.extend(more.calls.into_iter().map(|signal| (sender, signal)));
         }
-        for update in &more.groups {
-            is_early |= exchange::receive(writer, here, sender, update, false)?.is_early;
+        let stored = more
+            .groups
+            .iter()
+            .filter(|_| is_from_vault)
+            .flat_map(|one| &one.entries);
+        for payload in stored {
+            if let Ok(entry) = group::Entry::verify(&payload.0) {
+                private.put_old_operation(&entry, &payload.0)?;
+            }
         }
     }
     private.put_acks(id, &acks)?;
-    if is_early {
-        private.put_early_sender(account)?;
-    }
+
     Ok(Ok(match is_early {
         true => CarrierState::Ignored,
         false if is_locked => CarrierState::OtherReaders,

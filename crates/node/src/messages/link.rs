@@ -1,7 +1,6 @@
 //! The Tox side of the message service: the friend list, presence and the sending window.
 
 mod audience;
-mod groups;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -55,8 +54,6 @@ pub(super) struct Connection {
     pub(super) account: Option<Account>,
     /// When the user stops counting as typing to this device.
     typing_until: Option<Millis>,
-    /// Whether it has been asked for the entries of the groups as they are now.
-    is_synced: bool,
 }
 
 #[derive(Default)]
@@ -65,10 +62,6 @@ pub(super) struct Link {
     pub(super) status: ToxStatus,
     /// A key can have several routes, because anyone can publish any Tox ID.
     routes: BTreeMap<ToxKey, Vec<Route>>,
-    /// The devices of group members. Unless they are contacts too, they cannot call or write directly.
-    members: BTreeMap<ToxKey, Vec<history::Device>>,
-    /// The number of the last group entry that was considered for sending.
-    last_entry: Option<i64>,
     pub(super) connections: BTreeMap<ToxKey, Connection>,
 }
 
@@ -124,6 +117,19 @@ impl Link {
 
     pub(super) fn routes(&self, key: ToxKey) -> &[Route] {
         self.routes.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// The devices of contacts and the user that have published a key.
+    fn devices(&self, key: ToxKey) -> impl Iterator<Item = history::Device> {
+        self.routes(key)
+            .iter()
+            .filter_map(|(peer, device)| peer.account().zip(*device))
+    }
+
+    /// The one among those whose account the connection has named.
+    pub(super) fn device_of(&self, key: ToxKey) -> Option<history::Device> {
+        let named = self.connections.get(&key)?.account?;
+        self.devices(key).find(|(account, _)| *account == named)
     }
 
     /// Gives the client its name and its friend list: active contacts and the user's other devices.
@@ -182,24 +188,19 @@ impl Link {
                 }
             }
         }
-        self.load_members(reader, id, here, audience)?;
+
         self.set_friends(wanted, name, here.own);
         Ok(())
     }
 
     fn set_friends(
         &mut self,
-        mut wanted: BTreeMap<ToxKey, Option<(ToxId, String)>>,
+        wanted: BTreeMap<ToxKey, Option<(ToxId, String)>>,
         name: String,
         own: Account,
     ) {
-        for key in self.members.keys() {
-            wanted.entry(*key).or_default();
-        }
         self.connections.retain(|key, _| wanted.contains_key(key));
-        self.connections
-            .values_mut()
-            .for_each(|one| one.is_synced = false);
+
         self.connections
             .keys()
             .for_each(|key| self.greet(*key, own));

@@ -4,7 +4,7 @@
 //! contacts   the peers that messages are exchanged with, and their requests
 //! history    stores new messages and acknowledgements, from any source
 //! changes    applies reactions, edits, deletions and timers; `conversation` has drafts and mutes
-//! groups     membership, and the exchange of entries
+//! groups     the conversations of groups, whose logs are in `communities`
 //! requests   first messages and invitations for strangers, which travel through mailboxes
 //! readers    the devices that can be encrypted to
 //! outbox     writes the outbox carriers, and publishes this device's Tox ID and prekey
@@ -34,6 +34,7 @@
 
 mod call_client;
 mod calls;
+mod change;
 pub(crate) mod changes;
 pub(crate) mod contacts;
 pub(crate) mod conversation;
@@ -57,12 +58,15 @@ pub(crate) mod view;
 mod view_details;
 pub(crate) mod waiting;
 
-pub use call_client::Instruction;
-pub use call_client::{CallAction, CallClient, CallError, CallFrames, CallState, CallView};
+pub use call_client::{
+    CallAction, CallClient, CallError, CallFrames, CallState, CallView, Instruction,
+};
+pub use change::ChatChange;
+pub(crate) use change::shrink;
 pub use error::{ChatError, MessageError};
 pub use files::OpenFile;
 pub use groups::{
-    ChatChange, ChatState,
+    ChatState,
     view::{ChatMember, ChatView, MovedMember},
 };
 pub use messenger::{ChatStatus, Inputs, Messenger, ToxState, ToxStatus, tox_secret};

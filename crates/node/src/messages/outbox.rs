@@ -1,8 +1,6 @@
 //! Writes this device's carriers: its Tox ID, its prekey, and the outbox with what Tox could not deliver.
 
-mod disappearing;
 mod plan;
-mod queue_cache;
 mod restored;
 mod seal;
 pub(crate) mod slots;
@@ -18,12 +16,13 @@ use ourspace_protocol::{
     tox::{Peer, ToxId},
 };
 use ourspace_store::{CarrierState, ContactState, MessageBody, StoreError};
+pub(super) use plan::Outgoing;
+use plan::Plan;
 
 pub(super) use super::readers::Here;
 use super::{
     MessageError,
     conversation::{self, Conversation},
-    groups::{Group, vault},
 };
 use crate::{
     home::{Home, changes::of_messages, held::WITHDRAW},
@@ -31,15 +30,12 @@ use crate::{
     people::friends::{prekeys::Prekeys, session},
     publishing::attach,
 };
-pub(super) use plan::Outgoing;
-use plan::Plan;
-pub(super) use queue_cache::QueueCache;
 
 const DAY: Millis = 24 * 3_600_000;
 /// How long a message that one device has waits for the others.
 const RETENTION: Millis = 30 * DAY;
-/// How long a group's entry stays in the outbox, and a large file counts as undelivered.
-const GROUP_RETENTION: Millis = 14 * DAY;
+/// How long a large file counts as undelivered.
+const FILE_RETENTION: Millis = 14 * DAY;
 /// The most messages that a new device of the user gets.
 const BACKFILL: usize = 1_000;
 /// The settings with the fingerprint of the published outbox, and with the user's known devices.
@@ -52,26 +48,21 @@ pub(super) struct Outcome {
     pub(super) has_published: bool,
     /// When the outbox changes even if the store does not.
     pub(super) deadline: Option<Millis>,
-    pub(super) queues: QueueCache,
 }
 
 /// Publishes the outbox if its content has changed. `connected` are the
 /// devices that Tox reaches. `here` has the time to sign with, and `clock` is the uncorrected one.
-/// `known` has the queues of the last outcome, and the count of edits then.
 pub(super) fn publish(
     home: &Home,
     here: Here,
     clock: Millis,
     connected: &BTreeSet<Account>,
     signals: &[Outgoing],
-    known: Option<(u64, QueueCache)>,
 ) -> Result<Outcome, MessageError> {
     let commits = home.changes().commits();
-    let (_, queues) = known
-        .filter(|(edits, _)| *edits == home.changes().edits())
-        .unwrap_or_default();
+
     let reader = home.store().read()?;
-    let mut plan = Plan::new(reader.private()?, here, clock, connected, signals, queues)?;
+    let mut plan = Plan::new(reader.private()?, here, clock, connected, signals)?;
     let has_published = plan.fingerprint != reader.setting(PUBLISHED)?.flatten()
         || reader.setting::<Millis>(WITHDRAW)?.is_some();
     drop(reader);
@@ -80,21 +71,12 @@ pub(super) fn publish(
             of_messages(session.writer, || {
                 session.publish_device_key()?;
                 if home.changes().commits() != commits || session.writer.has_changes() {
-                    plan = Plan::new(
-                        session.private,
-                        here,
-                        clock,
-                        connected,
-                        signals,
-                        QueueCache::default(),
-                    )?;
+                    plan = Plan::new(session.private, here, clock, connected, signals)?;
                 }
                 session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
                 restored::withdraw_held(session)?;
                 let published = seal::write(session, &plan)?;
-                if !session.changes.is_empty() {
-                    vault::write(session)?;
-                }
+
                 Ok(plan.record_delivery(session.writer, here.own, &published)?)
             })
         })?;
@@ -102,7 +84,6 @@ pub(super) fn publish(
     Ok(Outcome {
         has_published,
         deadline: plan.deadline,
-        queues: plan.queues,
     })
 }
 
@@ -218,16 +199,7 @@ pub(super) fn backfill(home: &Home, here: Here) -> Result<(), StoreError> {
         for one in Conversation::all(private)? {
             conversation::change(writer, one.peer, here.now, |_| {})?;
         }
-        for group in Group::all(private)?
-            .iter()
-            .filter(|group| group.has(here.own))
-        {
-            private
-                .operations(group.id)?
-                .iter()
-                .try_for_each(|one| private.queue_entry(one.id, None, here.now))?;
-        }
-        // The device may have asked for the groups' messages before it was approved.
+        // The device may have sent messages before it was approved.
         private.requeue(here.own, CarrierState::Ignored)?;
         writer.put_setting(DEVICES, &devices)
     })
@@ -247,7 +219,7 @@ pub(super) fn expire(home: &Home, here: Here) -> Result<(), StoreError> {
             );
         }
     }
-    let has_more = reader.private()?.last_entry()? > 0 || reader.private()?.has_pending_file()?;
+    let has_more = reader.private()?.has_pending_file()?;
     drop(reader);
     if expired.is_empty() && !has_more {
         return Ok(());
@@ -255,10 +227,7 @@ pub(super) fn expire(home: &Home, here: Here) -> Result<(), StoreError> {
     home.store().write(|writer| {
         writer
             .private()
-            .expire_entries(here.now.saturating_sub(GROUP_RETENTION))?;
-        writer
-            .private()
-            .expire_pending_files(here.now.saturating_sub(GROUP_RETENTION))?;
+            .expire_pending_files(here.now.saturating_sub(FILE_RETENTION))?;
         expired
             .into_iter()
             .try_for_each(|(recipient, number)| writer.private().unqueue_message(recipient, number))

@@ -4,24 +4,22 @@
 use ourspace_e2ee::{
     chat::{DirectMessage, MessageId},
     details::Event,
-    group::{GroupId, MAX_NAME},
     request::Request,
 };
 use ourspace_protocol::{account::Account, feed::clean, limits, time::Millis, tox::Peer};
 use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::{
-    MessageError, changes, contacts,
-    groups::{ChatState, Group, Invitation, joining},
-    history,
-};
+use super::{MessageError, changes, contacts, groups::invitations, history};
 use crate::{
     home::{
         Home,
         held::{self, SENT_REQUESTS as SENT},
     },
-    people::friends::{requests, session},
+    people::{
+        friends::{requests, session},
+        links::AcceptedLink,
+    },
 };
 
 /// An unanswered request is sent again before mailboxes drop it.
@@ -116,50 +114,6 @@ fn withdrawal(
     }))
 }
 
-/// Admins and the heir invite each new device of a member once, because it may have no other way to
-/// learn of the group.
-fn device_invitations(
-    private: Private<'_>,
-    own: Account,
-) -> Result<Vec<(Account, String, Request)>, StoreError> {
-    let mut all = Vec::new();
-    for group in Group::all(private)? {
-        let roster = &group.roster;
-        if group.state(own) != ChatState::Joined
-            || !roster.is_admin(own) && roster.heir() != Some(own)
-        {
-            continue;
-        }
-        for (&to, member) in roster
-            .members
-            .iter()
-            .filter(|(to, one)| one.joined && **to != own)
-        {
-            let devices = private
-                .current_devices(to, 0)?
-                .into_iter()
-                .map(|(device, ..)| device);
-            for device in devices.filter(|one| group.held.next(*one) == 0) {
-                let setting = format!("{SENT}{to}/{}/{device}", group.id.peer());
-                if private.setting::<Sent>(&setting)?.is_none()
-                    && requests::devices(&private.heads(to)?).any(|head| head.signer() == device)
-                {
-                    all.push((
-                        to,
-                        setting,
-                        Request::Invitation {
-                            group: group.id,
-                            name: group.name().to_owned(),
-                            round: member.round,
-                        },
-                    ));
-                }
-            }
-        }
-    }
-    Ok(all)
-}
-
 /// The requests to send, each with its recipient and its setting.
 fn due(
     private: Private<'_>,
@@ -183,53 +137,16 @@ fn due(
             all.extend(first_message(private, own, peer)?.map(|request| (to, setting, request)));
         }
     }
-    let mut joins = Vec::new();
-    for group in Group::all(private)?
-        .iter()
-        .filter(|one| one.state(own) == ChatState::Joined)
-    {
-        if let Some((admin, ticket)) = joining::unanswered(private, own, group)? {
-            let setting = joining::request_setting(admin, group.id);
-            if is_due(private, admin, &setting, now)? {
-                joins.push((
-                    admin,
-                    setting,
-                    Request::Join {
-                        group: group.id,
-                        ticket,
-                    },
-                ));
-            }
-        }
-        for (&to, member) in group
-            .roster
-            .members
-            .iter()
-            .filter(|(_, one)| one.by == own && !one.joined)
-        {
-            let contact = contacts::get(private, Peer::Account(to), now)?;
-            let setting = format!("{SENT}{to}/{}/{}", group.id.peer(), member.round);
-            if (!contact.state.is_active() || contacts::is_unanswered(private, &contact)?)
-                && is_due(private, to, &setting, now)?
-            {
-                all.push((
-                    to,
-                    setting,
-                    Request::Invitation {
-                        group: group.id,
-                        name: group.name().to_owned(),
-                        round: member.round,
-                    },
-                ));
-            }
-        }
-    }
     if !all.is_empty() {
         let mutual = contacts::mutual(private, own)?;
         all.retain(|(to, ..)| !mutual.contains(to));
     }
-    all.extend(joins);
-    all.extend(device_invitations(private, own)?);
+    for (to, name, request) in invitations::all(private, own)? {
+        let setting = format!("{SENT}{to}/{name}");
+        if is_due(private, to, &setting, now)? {
+            all.push((to, setting, request));
+        }
+    }
     Ok(all)
 }
 
@@ -337,48 +254,32 @@ pub(crate) fn receive(
             }
         }
         // These are no chat requests.
-        Request::Rsvp { .. } | Request::Join { .. } => return Ok(false),
+        Request::Rsvp { .. } => return Ok(false),
         Request::Answer { ticket, denial } => {
-            joining::receive_answer(writer, own, now, from, ticket, denial)?
+            AcceptedLink::note_answer(private, now, from, ticket, denial)?
         }
-        Request::Invitation { group, name, round } => {
-            let name = clean::line(&name, MAX_NAME).unwrap_or_default();
-            if !invite(writer, own, now, group, Invitation { from, round, name })? {
+        Request::Invitation {
+            group,
+            name,
+            salt,
+            holders,
+            pass,
+        } => {
+            let invitation = invitations::Received {
+                id: group,
+                name,
+                from,
+                salt,
+                holders,
+                pass,
+            };
+            if !invitation.store(private, own, now)? {
                 return Ok(false);
             }
         }
     }
     if !name.is_empty() {
         writer.tell_name(from, name, now)?;
-    }
-    Ok(true)
-}
-
-/// Stores an invitation, unless it is known or answered. False if it is over the limits.
-fn invite(
-    writer: &Writer<'_>,
-    own: Account,
-    now: Millis,
-    id: GroupId,
-    invitation: Invitation,
-) -> Result<bool, StoreError> {
-    let private = writer.private();
-    let known = Group::load(writer.private(), id.peer())?;
-    if invitation.name.is_empty()
-        || known.is_none() && private.contact(id.peer())?.is_some()
-        || !Group::may_invite(private, own, invitation.from)?
-    {
-        return Ok(false);
-    }
-    let mut group = known.unwrap_or(Group {
-        id,
-        ..Group::default()
-    });
-    let answered = group.roster.former.get(&own).map(|old| old.round);
-    let last = answered.max(group.invitation.as_ref().map(|old| old.round));
-    if !group.has(own) && last < Some(invitation.round) {
-        (group.invitation, group.accepted) = (Some(invitation), None);
-        group.save(writer, own, now)?;
     }
     Ok(true)
 }

@@ -18,11 +18,11 @@ use ourspace_protocol::{seams::Tox, time::Millis, tox::ToxKey};
 use ourspace_store::Private;
 
 use super::{
-    ChatError, ChatStatus, MessageError,
+    ChatStatus, MessageError,
     calls::Calls,
     changes, contacts,
     downloads::Downloads,
-    groups, inbox,
+    inbox,
     link::{Link, ToxAudience},
     messenger::{Input, Inputs, Messenger, ToxState},
     outbox::{self, Here},
@@ -89,13 +89,13 @@ struct Schedule {
     next_upkeep: Millis,
     next_erasure: Millis,
     planned: Option<publishing::Planned>,
-    /// The store's edits at the last refresh of contacts, upkeep and check of downloads.
+    /// The store's commits at the last refresh of contacts, upkeep and check of downloads.
     refreshed: Option<u64>,
     maintained: Option<u64>,
     files_checked: Option<u64>,
     /// The same for the check of what is due to be signed.
     signed: Option<u64>,
-    /// When a message disappears, or a response to a group member is due.
+    /// When a message disappears.
     next_timer: Option<Millis>,
     /// The store's generation when the prekey was last checked.
     rotated: Option<u64>,
@@ -241,13 +241,8 @@ impl Service<'_> {
         changes.is_monitored().then(|| changes.commits())
     }
 
-    /// The same, except for appended group messages, which concern only the outbox and Tox.
-    fn edits(&self) -> Option<u64> {
-        self.commits().map(|_| self.home.changes().edits())
-    }
-
-    fn has_changed_since(&self, edits: Option<u64>) -> bool {
-        edits.is_none() || edits != self.edits()
+    fn has_changed_since(&self, commits: Option<u64>) -> bool {
+        commits.is_none() || commits != self.commits()
     }
 
     fn changed(&self) {
@@ -275,7 +270,7 @@ impl Service<'_> {
             )?;
         }
         if here.now >= self.due.next_refresh && self.has_changed_since(self.due.refreshed) {
-            self.due.refreshed = self.edits();
+            self.due.refreshed = self.commits();
             self.due.next_refresh = here.now + MIN_INTERVAL;
             if contacts::refresh(home, here.own, here.now)? {
                 self.messenger.notify();
@@ -311,7 +306,7 @@ impl Service<'_> {
         if home.changes().is_starting() {
             return Ok(());
         }
-        self.link.deliver_entries(reader.private()?, here)?;
+
         for (key, message) in self.link.deliver(reader.private()?, here)? {
             self.uploads.offer(&self.link, key, message);
         }
@@ -328,17 +323,17 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Runs the timers of messages, and maintains groups.
+    /// Runs the timers of messages, and signs what is due.
     fn upkeep(&mut self) -> Result<(), MessageError> {
         let home = self.home;
-        let Here { own, now, .. } = self.here;
+        let now = self.here.now;
         let has_fired = self.due.next_timer.take_if(|at| *at <= now).is_some();
         if (now < self.due.next_upkeep || !self.has_changed_since(self.due.maintained))
             && !has_fired
         {
             return Ok(());
         }
-        self.due.maintained = self.edits();
+        self.due.maintained = self.commits();
         self.due.next_upkeep = now + MIN_INTERVAL;
         let has_expired = changes::run_timers(home, now)?;
         self.due.next_timer = home.store().read()?.private()?.next_message_timer(now)?;
@@ -361,27 +356,18 @@ impl Service<'_> {
                     .min();
             }
         }
-        let maintained = match self.is_paused {
-            true => Ok(false),
-            false => groups::upkeep::maintain(home, own, now).map_err(|error| match error {
-                ChatError::Message(error) => error,
-                other => MessageError::Target(other.to_string()),
-            }),
-        };
-        let receipt = groups::upkeep::deadline(home.store().read()?.private()?, own, now)?;
-        self.due.next_timer = self.due.next_timer.into_iter().chain(receipt).min();
-        if matches!(maintained, Ok(true)) || has_expired || has_fired {
+        if has_expired || has_fired {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);
             self.changed();
         }
         if !self.is_paused && (has_fired || self.has_changed_since(self.due.signed)) {
-            self.due.signed = self.edits();
+            self.due.signed = self.commits();
             self.sign_due()?;
         }
-        maintained.map(drop)
+        Ok(())
     }
 
-    /// Rotates the prekey, sends requests and updates the groups in the vault.
+    /// Rotates the prekey, and sends requests.
     fn sign_due(&mut self) -> Result<(), MessageError> {
         let home = self.home;
         let own = self.here.own;
@@ -403,15 +389,13 @@ impl Service<'_> {
             self.host.published();
             self.messenger.notify();
         }
-        if groups::vault::publish(home, own, signing_time)? {
-            self.host.published();
-        }
+
         Ok(())
     }
 
     fn sync_files(&mut self) -> Result<(), MessageError> {
         if self.here.now >= self.due.next_files || self.downloads.is_storing() {
-            self.due.files_checked = self.edits();
+            self.due.files_checked = self.commits();
             self.due.next_files = self.here.now + PROGRESS_INTERVAL;
             self.uploads
                 .prune(&self.link, self.home.store().read()?.private()?);

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Delivery, KeptFile, Private, StoreError, StoredMessage};
 
-use super::{MessageError, files, groups::exchange::takes_part, link::Link};
+use super::{MessageError, files, link::Link};
 use crate::home::Home;
 
 const BLOCK: u64 = 512 * 1024;
@@ -68,7 +68,7 @@ impl Uploads {
         };
         for id in wanted.iter().take(MAX_WANTED) {
             for message in private.messages_with_id(*id)? {
-                if (account == own || takes_part(private, account, &message)?)
+                if files::is_shared_with(private, own, account, &message)?
                     && self.0.keys().filter(|(other, _)| *other == key).count() < MAX_REQUESTED
                     && message
                         .body

@@ -242,7 +242,7 @@ impl ConversationDetails {
                 mentioned,
             },
             muted: state.muted.1,
-            timer: Some(group.as_ref().map_or(state.timer.1, Group::timer))
+            timer: Some(group.as_ref().map_or(state.timer.1, |group| group.timer))
                 .filter(|seconds| *seconds > 0),
             draft: conversation::draft(private, peer)?,
             requested: contacts::is_unanswered(private, contact)?,

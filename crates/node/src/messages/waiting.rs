@@ -10,7 +10,7 @@ use ourspace_protocol::{account::Account, carrier::Carrier, time::Millis, tox::P
 use ourspace_store::{CarrierState, Private, StoreError};
 use ourspace_wallet::device;
 
-use super::{groups::Group, hints, view};
+use super::{hints, view};
 use crate::home::{FORMER_DEVICE_KEY, Home};
 
 /// How long after a restore such messages are reported, and the former device key is kept for that.
@@ -27,11 +27,11 @@ pub(crate) fn senders(home: &Home, own: Account, now: Millis) -> Result<Vec<Stri
     let Some(former) = former.filter(|_| now <= restored + LIFETIME) else {
         return Ok(Vec::new());
     };
-    let groups = Group::all(private)?;
+
     let contacts = private.contacts()?;
     let mut accounts = BTreeSet::from_iter(contacts.iter().filter_map(|one| one.peer.account()));
     accounts.extend(private.added_friends()?);
-    accounts.extend(private.chat_members()?);
+
     accounts.remove(&own);
     let mut names = Vec::new();
     for account in accounts {
@@ -40,10 +40,7 @@ pub(crate) fn senders(home: &Home, own: Account, now: Millis) -> Result<Vec<Stri
         if !(saved..restored).contains(&last_seen) {
             continue;
         }
-        let mut keys = hints::keys(private, &former, Peer::Account(account), own)?;
-        for group in groups.iter().filter(|one| one.has(own) && one.has(account)) {
-            keys.extend(hints::keys(private, &former, group.id.peer(), own)?);
-        }
+        let keys = hints::keys(private, &former, Peer::Account(account), own)?;
         if has_unopened(private, account, &keys, saved)? {
             let name = view::name(&reader, Peer::Account(account)).ok();
             let name = name.filter(|name| !name.is_empty());

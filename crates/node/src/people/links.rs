@@ -1,15 +1,14 @@
 //! The invitation links that this device manages, and those that its user has accepted (spec 16.11).
 //!
-//! A group's roster decides about its links, and the rows here follow it. Links for friends exist only here,
+//! The log of a group or a community decides about its links, and the rows here follow it. Links for friends exist only here,
 //! and reach the user's other devices as preferences.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::HEXLOWER;
 use ourspace_e2ee::{
-    chat::MessageId,
     device::DeviceKey,
-    group::{GroupId, LinkTerms, Roster},
+    group::{GroupId, LinkTerms},
     invitation::Ticket,
 };
 use ourspace_protocol::{
@@ -111,13 +110,6 @@ impl Applicant {
 pub(crate) struct Hosted {
     /// `None` before the first reply.
     pub(crate) version: Option<Version>,
-    /// The number of log records that this device has read, and of all.
-    pub(crate) read: u32,
-    pub(crate) count: u32,
-    /// The operations that the log has.
-    pub(crate) logged: BTreeSet<MessageId>,
-    /// The capacity that this device has reported last.
-    pub(crate) capacity: Option<u32>,
     pub(crate) admitted: BTreeSet<Account>,
     /// Those who wait for approval, each with their name and the time of their request.
     pub(crate) applicants: Vec<(Account, String, Millis)>,
@@ -160,14 +152,13 @@ impl ManagedLink {
         }
     }
 
-    /// The link that a ticket belongs to, if it is for this group, or for friends.
+    /// The link for friends that a ticket belongs to.
     pub(crate) fn of_ticket(
         private: Private<'_>,
         ticket: Ticket,
-        group: Option<GroupId>,
     ) -> Result<Option<Self>, StoreError> {
         let link = private.document::<Self>(&ticket.short_secret().id())?;
-        Ok(link.filter(|link| link.group == group && !link.is_community))
+        Ok(link.filter(|link| link.group.is_none()))
     }
 
     /// Changes a stored link, if it exists.
@@ -183,31 +174,8 @@ impl ManagedLink {
         private.put_document(&link)
     }
 
-    /// Stores a row for each new link of a group's roster, and marks those that it no longer has as revoked.
+    /// Marks the links that a log no longer has as revoked. A moderator gets a row for each new one.
     pub(crate) fn track(
-        private: Private<'_>,
-        group: GroupId,
-        roster: &Roster,
-        now: Millis,
-    ) -> Result<(), StoreError> {
-        let links = &roster.links;
-        for link in links.values() {
-            let row = Self::new(link.terms.clone(), Some(group), link.by, link.date);
-            if !row.has_ended(now) && private.document::<Self>(&row.terms.id)?.is_none() {
-                private.put_document(&row)?;
-            }
-        }
-        for mut row in private.documents::<Self>()? {
-            if row.group == Some(group) && !links.contains_key(&row.terms.key) {
-                row.revoke(now);
-                private.put_document(&row)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// The same for a community's open links. Only a moderator gets new rows.
-    pub(crate) fn track_community(
         private: Private<'_>,
         id: GroupId,
         open: Vec<Self>,
@@ -224,7 +192,6 @@ impl ManagedLink {
             .into_iter()
             .filter(|row| is_moderator && !row.has_ended(now))
         {
-            row.is_community = true;
             // The entry is not trusted to name a mirror.
             row.terms.mirror = None;
             if private.document::<Self>(&row.terms.id)?.is_none() {
@@ -387,9 +354,24 @@ impl Document for AcceptedLink {
 }
 
 impl AcceptedLink {
-    pub(crate) fn of_group(private: Private<'_>, id: GroupId) -> Result<Option<Self>, StoreError> {
-        let mut all = private.documents::<Self>()?.into_iter();
-        Ok(all.find(|one| one.group == Some(id)))
+    /// Applies an inviter's answer to the user's ticket. Without a denial, the user has to wait for approval.
+    pub(crate) fn note_answer(
+        private: Private<'_>,
+        now: Millis,
+        from: Account,
+        ticket: Ticket,
+        denial: Option<Denial>,
+    ) -> Result<(), StoreError> {
+        let link = private.document::<Self>(&ticket.short_secret().id())?;
+        let Some(mut link) = link.filter(|link| link.inviter == from && link.denial.is_none())
+        else {
+            return Ok(());
+        };
+        match denial {
+            Some(denial) => link.deny(denial, now),
+            None => link.awaits_approval = true,
+        }
+        private.put_document(&link)
     }
 
     pub(crate) fn deny(&mut self, denial: Denial, now: Millis) {

@@ -2,22 +2,22 @@
 
 use std::path::Path;
 
-use ourspace_e2ee::group::{Entry, Operation};
 use ourspace_platform::fs::arrival_time;
-use ourspace_protocol::{account::Account, carrier::Carrier, time::Millis};
+use ourspace_protocol::{account::Account, carrier::Carrier};
 use ourspace_store::{CarrierState, StoreError, Writer};
 use ourspace_wallet::device;
 use serde_json::{Map, Value};
 
 use crate::{
     blog::articles::drafts,
+    communities::groups::conversion,
     home::{DEVICE_KEY, Home, HomeError, catch_up::transitions, copies},
     hosting::server::{
         feeds,
         user::{USERS, User},
     },
     identity::device_trust,
-    messages::{ChatState, groups::Group, outbox::slots},
+    messages::outbox::slots,
     recovery::backup::TOKENS,
 };
 
@@ -29,7 +29,8 @@ const LOCAL: &str = "local";
 impl Home {
     /// Whether the data is from an earlier release, and has not been repaired yet.
     pub(crate) fn needs_upgrade(&self) -> Result<bool> {
-        self.store().read()?.private()?.needs_repair(LOCAL)
+        let reader = self.store().read()?;
+        Ok(reader.private()?.needs_repair(LOCAL)? || reader.private()?.has_old_groups()?)
     }
 
     /// Does the repairs that need no signature. The store must be writable.
@@ -46,6 +47,17 @@ impl Home {
             .ok()
             .map(|key| key.address());
         Ok(self.store().write(|writer| {
+            if let Some(own) = own {
+                // No clock is read here. The time only dates the new rows.
+                let now = writer
+                    .heads(own)?
+                    .newest()
+                    .map_or(0, |head| head.record().timestamp);
+                conversion::convert(writer, own, now)?;
+            }
+            if !writer.private().needs_repair(LOCAL)? {
+                return Ok(());
+            }
             index_hosted_feeds(writer)?;
             guard_shared_feeds(writer)?;
             confirm_draft_times(writer)?;
@@ -54,7 +66,6 @@ impl Home {
                 approve_devices(writer, own, this)?;
                 reread_carriers(writer)?;
                 tag_outbox_slots(writer, own, this)?;
-                reparse_operations(writer, own)?;
             }
             writer.private().end_repair(LOCAL)
         })?)
@@ -159,36 +170,6 @@ fn tag_outbox_slots(writer: &Writer<'_>, own: Account, this: Account) -> Result 
             slot.record(&carrier);
             slot.save(writer, this)?;
         }
-    }
-    Ok(())
-}
-
-/// 0.3.0 and 0.4.0 stored a group's operations without the handovers and links that they did not understand.
-fn reparse_operations(writer: &Writer<'_>, own: Account) -> Result {
-    let private = writer.private();
-    // No clock is read here. The time only dates the rows that a changed roster adds.
-    let now: Millis = writer
-        .heads(own)?
-        .newest()
-        .map_or(0, |head| head.record().timestamp);
-    for mut group in Group::all(private)? {
-        for old in private.operations(group.id)? {
-            if matches!(
-                old.operation,
-                Operation::Unknown | Operation::Add { .. } | Operation::Join { .. }
-            ) && let Some(payload) = private.entry_payload(old.id)?
-                && let Some(parsed) = Entry::verify(&payload)
-                    .ok()
-                    .and_then(|entry| entry.operation())
-                && parsed != old
-            {
-                private.replace_operation(&parsed)?;
-            }
-        }
-        // 0.3.0 also kept no copy of them in the user's feed.
-        group.vault.is_due |= group.state(own) == ChatState::Joined;
-        group.update_roster(private, own)?;
-        group.save(writer, own, now)?;
     }
     Ok(())
 }

@@ -25,6 +25,7 @@ use crate::{
         held::{self, Scope, queue_key},
     },
     identity::{Identity, device_trust, vault},
+    messages::{ChatChange, groups::Group},
     people::friends::posts::Readers,
     publishing::{
         compose::{self, Draft, Edit, Relation},
@@ -241,6 +242,7 @@ pub(crate) fn push(
 }
 
 /// Hides on this device the posts that a community's waiting bans will erase, and shows those of a discarded ban again.
+/// In a group, it hides the members instead.
 pub(crate) fn hide_erased(
     writer: &Writer<'_>,
     own: Account,
@@ -253,6 +255,18 @@ pub(crate) fn hide_erased(
     let Some(mut membership) = Membership::load(writer.private(), id)? else {
         return Ok(());
     };
+    if let Some(mut group) = Group::load(writer.private(), id.peer())? {
+        let leaving =
+            due(writer.private(), scope)?
+                .into_iter()
+                .filter_map(|one| match one.action {
+                    Action::Decide(Decision::Ban { account, .. }) => Some(account),
+                    Action::Leave => Some(own),
+                    _ => None,
+                });
+        group.leaving = leaving.collect();
+        return group.save(writer.private(), own, now);
+    }
     let erasing = due(writer.private(), scope)?
         .into_iter()
         .filter_map(|one| match one.action {
@@ -338,4 +352,24 @@ pub(crate) fn track_all_revocations(home: &Home, now: Millis) -> Result<(), Comm
         }
         Ok(())
     })
+}
+
+/// Takes back the removals and dismissals that wait, and that a change to a group undoes.
+pub(crate) fn take_back(editor: &Editor<'_, '_>, change: &ChatChange) -> Result<(), StoreError> {
+    let writer = editor.ledger.writer;
+    let scope = Scope::Community(editor.id);
+    let decisions = match change {
+        ChatChange::Add(accounts) => Vec::from_iter(accounts.iter().copied().map(Decision::Unban)),
+        ChatChange::Admin(account, true) => vec![Decision::Appoint(*account)],
+        _ => return Ok(()),
+    };
+    for old in due(writer.private(), scope)? {
+        if decisions
+            .iter()
+            .any(|one| Action::Decide(*one).cancels(&old.action))
+        {
+            remove(writer, &old)?;
+        }
+    }
+    hide_erased(writer, editor.own, scope, editor.ledger.now)
 }

@@ -1,12 +1,12 @@
-//! Fixture: rounds of the message service, groups, and copies of data directories.
+//! Fixture: rounds of the message service, and copies of data directories.
 
 use std::{path::Path, process::Command, sync::Arc};
 
 use ourspace_node::{
     Home,
-    api::{ConversationChange, Daemon, Node},
+    api::{Daemon, Node},
     identity::restore_guard,
-    messages::{ChatChange, ChatView, MessageId, MessageView, Messenger, parse_id},
+    messages::{MessageId, MessageView, Messenger, parse_id},
 };
 use ourspace_protocol::{time::Millis, tox::Peer};
 use ourspace_store::Store;
@@ -16,8 +16,6 @@ use crate::{
     peer::root,
     user::{Clock, User, sync},
 };
-
-pub(crate) const HOUR: Millis = 3_600_000;
 
 /// A clock that is off by some milliseconds, and a message service.
 struct Skewed(i64, Option<Messenger>);
@@ -44,10 +42,6 @@ impl User {
         )
         .unwrap();
         node.messages().run(inputs, None).unwrap();
-    }
-
-    pub(crate) fn with_clock(&self, offset: i64) -> Node {
-        Node::new(Arc::clone(self.home()), Arc::new(Skewed(offset, None))).unwrap()
     }
 
     pub(crate) fn say(&self, to: Peer, text: &str) -> MessageId {
@@ -77,36 +71,6 @@ impl User {
             .collect()
     }
 
-    pub(crate) fn last_entry(&self) -> i64 {
-        self.home()
-            .store()
-            .read()
-            .unwrap()
-            .private()
-            .unwrap()
-            .last_entry()
-            .unwrap()
-    }
-
-    pub(crate) fn group(&self, id: Peer) -> ChatView {
-        self.snapshot().unwrap().chat(id).unwrap()
-    }
-
-    pub(crate) fn change(&self, id: Peer, change: ChatChange) {
-        self.chats().change(id, vec![change]).unwrap();
-    }
-
-    pub(crate) fn set_timer(&self, id: Peer, millis: Millis) {
-        let change = ConversationChange {
-            timer: Some(millis / 1_000),
-            ..ConversationChange::default()
-        };
-        self.node
-            .messages()
-            .change_conversation(id, &change)
-            .unwrap();
-    }
-
     /// Does what the daemon does after a restore, once a mirror is online.
     pub(crate) fn catch_up(&self, mirror: &Self) {
         self.fetch(mirror, self.account());
@@ -120,17 +84,6 @@ impl User {
     /// Copies the data directory while it is open.
     pub(crate) fn copy(&self) -> TempDir {
         copy(self.folder.path())
-    }
-
-    pub(crate) fn stores(&self, text: &str) -> bool {
-        assert!(self.home().store().empty_log().unwrap());
-        let status = Command::new("grep")
-            .args(["-rqF", text])
-            .arg(self.home().path())
-            .status()
-            .unwrap();
-        assert!(matches!(status.code(), Some(0 | 1)), "grep: {status}");
-        status.success()
     }
 }
 
@@ -164,16 +117,10 @@ pub(crate) fn bring_back(saved: &TempDir, is_image: bool, daemon: Arc<dyn Daemon
 
 /// Lets devices exchange feeds and messages until none of them has anything more to publish.
 pub(crate) fn settle(all: &[&User]) {
-    let state = || {
-        Vec::from_iter(
-            all.iter()
-                .map(|one| (root(one.home(), one.account()), one.last_entry())),
-        )
-    };
+    let state = || Vec::from_iter(all.iter().map(|one| root(one.home(), one.account())));
     let mut quiet = 0;
     let settles = (0..30).any(|_| {
         let before = state();
-        // Responses and receipts wait for some seconds.
         Clock::advance(11_000);
         sync(all);
         all.iter().for_each(|one| one.tick());
@@ -181,27 +128,4 @@ pub(crate) fn settle(all: &[&User]) {
         quiet == 2
     });
     assert!(settles, "the devices keep publishing");
-}
-
-/// Invites someone, who joins while these members are online.
-pub(crate) fn invite(id: Peer, admin: &User, new: &User, others: &[&User]) {
-    let all = [&[admin, new], others].concat();
-    admin.change(id, ChatChange::Add(vec![new.account()]));
-    settle(&all);
-    new.change(id, ChatChange::Join);
-    settle(&all);
-}
-
-/// A group that the first user owns. The others are added in their order.
-pub(crate) fn create(all: &[&User]) -> Peer {
-    let id = all[0].chats().create("Family", &[]).unwrap().id;
-    all[1..]
-        .iter()
-        .for_each(|one| all[0].change(id, ChatChange::Add(vec![one.account()])));
-    settle(all);
-    all[1..]
-        .iter()
-        .for_each(|one| one.change(id, ChatChange::Join));
-    settle(all);
-    id
 }

@@ -138,6 +138,7 @@ fn a_group_shows_mentions_names_and_every_change() {
     });
     assert!(!page().contains("こんにちは"));
     let events = ada.shell.json(&["message", "events", &id]);
+    // Cy was first invited before Ada joined.
     let of_cy = events
         .as_array()
         .unwrap()
@@ -145,9 +146,7 @@ fn a_group_shows_mentions_names_and_every_change() {
         .filter(|one| one["account"] == cy.account);
     assert_eq!(
         Vec::from_iter(of_cy.map(|one| text(&one["type"]))),
-        [
-            "invited", "joined", "deleted", "removed", "invited", "joined"
-        ]
+        ["joined", "deleted", "removed", "invited", "joined"]
     );
     let printed = ada.shell.run(&["message", "events", &id]);
     assert!(printed.ok().contains("after 86400 seconds"));

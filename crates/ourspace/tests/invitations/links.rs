@@ -177,7 +177,7 @@ fn any_admin_revokes_any_link_and_its_members_stay() {
     refuses(
         &bea.shell,
         &["invite", "revoke", text(&first["id"])],
-        "admin",
+        "no such link",
     );
     chat(&ada, &["admin", id, &bea.account]);
     until("the owner's link", || links(&bea).len() == 1);
@@ -204,9 +204,13 @@ fn any_admin_revokes_any_link_and_its_members_stay() {
     // A dismissed admin's links end too.
     chat(&ada, &["admin", id, &bea.account, "--undo"]);
     until("the dismissal", || {
-        let shown = dan.shell.run(&["invite", "show", text(&third["url"])]);
-        shown.err.contains("revoked")
+        links(&ada).len() == 1 && ada.shell.json(&["host"])["safe_to_close"] == true
     });
+    refuses(
+        &dan.shell,
+        &["invite", "accept", text(&third["url"])],
+        "revoked",
+    );
     bea.start();
     agree(&[&ada, &bea, &cy]);
     assert_eq!(group(&dan), Value::Null);
@@ -391,7 +395,7 @@ mod slow {
         let mirror = mirror();
         let ada = member_of(&mirror, "Ada");
         let id = &choir(&ada);
-        let invited = Vec::from_iter((1..50).map(|number| format!("0x{number:040}")));
+        let invited = Vec::from_iter((1..1_000).map(|number| format!("0x{number:040}")));
         let mut add = vec!["add", id];
         add.extend(invited.iter().map(String::as_str));
         chat(&ada, &add);
@@ -404,11 +408,17 @@ mod slow {
         );
         assert_eq!((group(&bea), guests(&mirror)), (Value::Null, 0));
         chat(&ada, &["remove", id, &invited[0]]);
-        until("the free seat", || {
-            let shown = bea.shell.run(&["invite", "show", text(&new["url"])]);
-            !shown.err.contains("full")
+        until("the removal", || {
+            ada.shell.json(&["held"])["items"] == json!([])
         });
-        assert_eq!(open(&bea, "accept", &new["url"])["state"], "accepted");
-        assert_eq!(list(&group(&bea)["members"]).len(), 50);
+        ada.shell.run(&["host", "wait"]).ok();
+        open(&bea, "accept", &new["url"]);
+        // After a removal, the link asks for approval.
+        until("the request", || {
+            ada.shell.run(&["invite", "approve", &bea.account]).code == 0
+        });
+        until("the members", || {
+            list(&group(&bea)["members"]).len() == 1_000
+        });
     }
 }

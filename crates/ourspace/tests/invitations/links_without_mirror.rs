@@ -19,8 +19,11 @@ fn those_whom_a_link_does_not_admit_are_told() {
     );
     open(&bea, "accept", &once["url"]);
     agree(&[&ada, &bea]);
-    open(&cy, "accept", &once["url"]);
-    until("the refusal", || group(&cy)["refusal"] == "used_up");
+    refuses(
+        &cy.shell,
+        &["invite", "accept", text(&once["url"])],
+        "as often as it allows",
+    );
 
     let guarded = create(&ada, &["--group", id, "--approve"]);
     for node in [&cy, &dan] {

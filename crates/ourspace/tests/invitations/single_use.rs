@@ -142,6 +142,8 @@ fn a_link_admits_anyone_to_a_group_but_not_after_a_removal() {
     chat(&bea, &["leave", id]);
     agree(&[&ada]);
     state(&bea, "accept", link);
+    until("the request", || group(&bea)["awaits_approval"] == true);
+    ada.shell.run(&["invite", "approve", &bea.account]).ok();
     agree(&[&ada, &bea]);
 }
 

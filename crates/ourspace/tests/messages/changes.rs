@@ -227,12 +227,14 @@ mod slow {
 
         bea.stop();
         send(&ada, &id, "While offline");
-        show(&[&ada], &id, &["Answer"]);
         message(&ada, &["settings", &id, "--timer", "off"]);
         send(&ada, &id, "Later");
-        until("the outbox", || last(&ada, &id)["status"] == "sent");
+        // No other holder has them, so the timer has not started.
+        show(&[&ada], &id, &["Answer", "While offline", "Later"]);
+        assert_eq!(last(&ada, &id)["status"], "waiting");
         bea.start();
         bea.dial(&ada);
         show(&[&bea], &id, &["Answer", "While offline", "Later"]);
+        show(&[&ada], &id, &["Answer", "Later"]);
     }
 }

@@ -1,10 +1,10 @@
-//! Group chats through feeds, on real nodes.
+//! Group chats on real nodes.
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::direct::{catches_up, second_device};
+use super::direct::second_device;
 use crate::{
     chain::{list, text},
     nodes::{Node, until},
@@ -48,7 +48,12 @@ pub(crate) fn agree(nodes: &[&Node]) {
             expected
                 == members
                     .iter()
-                    .map(|one| (text(&one["account"]).to_owned(), one["joined"] == true))
+                    .map(|one| {
+                        (
+                            text(&one["account"]).to_owned(),
+                            one["joined"] == true && one["needs_update"] == false,
+                        )
+                    })
                     .collect()
         });
     }
@@ -96,7 +101,7 @@ fn strangers_chat_in_a_group_and_a_removed_member_reads_no_more() {
         &["chat", "remove", id, &bea.account],
         "only an admin",
     );
-    catches_up(&cy, &bea, "A public post");
+    bea.post(&["A public post"]);
     assert_eq!(
         [
             cy.shell.json(&["timeline"]),
@@ -150,13 +155,13 @@ pub(crate) fn restore(node: &Node) -> Shell {
 #[test]
 fn bad_changes_are_refused_and_invitations_are_limited() {
     let shell = Shell::new();
-    let accounts = Vec::from_iter((1..=50).map(|number| format!("0x{number:040}")));
+    let accounts = Vec::from_iter((1..=1_000).map(|number| format!("0x{number:040}")));
     let mut arguments = vec!["chat", "create", "Full"];
     arguments.extend(accounts.iter().map(String::as_str));
-    refuses(&shell, &arguments, "at most 50");
+    refuses(&shell, &arguments, "at most 1,000");
     let extra = arguments.pop().unwrap();
-    assert_eq!(list(&shell.json(&arguments)["members"]).len(), 50);
-    refuses(&shell, &["chat", "add", "full", extra], "at most 50");
+    assert_eq!(list(&shell.json(&arguments)["members"]).len(), 1_000);
+    refuses(&shell, &["chat", "add", "full", extra], "at most 1,000");
     refuses(&shell, &["chat", "remove", "full", extra], "not a member");
     refuses(&shell, &["chat", "create", " "], "name");
     refuses(&shell, &["chat", "join", &"AB".repeat(32)], "no such group");
@@ -212,45 +217,6 @@ fn the_api_manages_a_group_with_the_messages_scope() {
             "{line}: {answer}"
         );
     }
-}
-
-#[test]
-fn the_outbox_gains_each_new_message_and_loses_a_deleted_one() {
-    let [ada, mut bea] = [(); 2].map(|()| Node::in_process(Shell::new()));
-    let id = &create(&[&ada, &bea]);
-    bea.stop();
-    let node = ada.daemon().node();
-    let to = id.parse::<ourspace_protocol::tox::Peer>().unwrap().into();
-    let outbox_after = |text: &str| {
-        node.messages().send_text(to, text, None, None).unwrap();
-        until("it is sent", || last(&ada, id)["status"] == "sent");
-        let slots: Vec<Value> = node
-            .home()
-            .store()
-            .read()
-            .unwrap()
-            .settings_under("chat.outbox/")
-            .unwrap();
-        BTreeSet::from_iter(
-            slots
-                .iter()
-                .flat_map(|slot| slot["items"].as_array().unwrap())
-                .map(Value::as_u64),
-        )
-    };
-    let first = outbox_after("one");
-    let second = outbox_after("two");
-    assert_eq!(second.len(), first.len() + 1);
-    ada.shell
-        .run(&[
-            "message",
-            "delete",
-            id,
-            text(&last(&ada, id)["id"]),
-            "--everyone",
-        ])
-        .ok();
-    assert!(outbox_after("three").is_disjoint(&(&second - &first)));
 }
 
 mod slow {

@@ -1,6 +1,9 @@
 //! Exchanging messages with someone is not following them.
 
-use super::direct::{catches_up, second_device, without_tox};
+use super::{
+    chats,
+    direct::{catches_up, second_device, without_tox},
+};
 use crate::{
     nodes::{Node, until},
     served::Guest,
@@ -77,13 +80,12 @@ fn a_member_who_leaves_keeps_their_name() {
         bea.shell.json(&["chat"]).to_string().contains(id)
     });
     bea.shell.run(&["chat", "join", id]).ok();
-    until("the join", || {
-        bea.shell.json(&["chat", "show", id])["state"] == "joined"
-    });
-    catches_up(&ada, &bea, "one");
+    chats::agree(&[&ada, &bea]);
+    send(&bea, id, "Goodbye");
+    chats::show(&[&ada], id, &["Goodbye"]);
     assert_eq!(shows(&ada, &bea), Some(false));
     bea.shell.run(&["chat", "leave", id]).ok();
-    until("the feed is deleted", || ada.texts(&bea.account).is_empty());
+    chats::agree(&[&ada]);
     assert!(
         Guest::enter(&ada.app)
             .page(&format!("/messages/{id}"))

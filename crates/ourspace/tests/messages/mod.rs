@@ -5,6 +5,7 @@ mod changes;
 pub(crate) mod chats;
 pub(crate) mod direct;
 pub(crate) mod files;
+mod group_logs;
 mod internal_follows;
 mod messenger;
 mod peers_chats;

@@ -1,24 +1,17 @@
-//! Group chats with partitions and crashes, after a long absence, over Tox and in a browser.
+//! Group chats with partitions and crashes, after a long absence, and in a browser.
 
 use std::{collections::BTreeSet, fs, process::Command};
 
 use ourspace_testkit::random::Random;
 use serde_json::json;
 
-use super::{
-    chats::{agree, chat, create, group, show},
-    peers_prekeys::{opens, record},
-};
+use super::chats::{agree, chat, create, group, show};
 use crate::{
     blog::peers_blog,
-    mirrors::hosting,
     nodes::{Node, until},
     owner::{self, set_clock},
     support::Shell,
-    tox::{
-        Network, conversation, follow_each_other, last, noise, received, saved, send, send_file,
-        wait,
-    },
+    tox::{conversation, follow_each_other, saved, send},
 };
 
 fn signal(node: &Node, name: &str) {
@@ -125,22 +118,12 @@ mod slow {
         chat(&ada, &["remove", id, &removed.account]);
         send(&ada, id, "Meanwhile");
         show(&[&bea], id, &["Meanwhile"]);
-        assert!(
-            opens(&away.shell, &record(&ada), "Meanwhile")
-                && !opens(&removed.shell, &record(&ada), "Meanwhile")
-        );
         for node in [&mut ada, &mut bea, &mut away, &mut removed] {
             node.stop();
             set_clock(&mut node.shell, "+60d");
         }
-        ada.start();
-        until("the expiry", || {
-            !opens(&away.shell, &record(&ada), "Meanwhile")
-        });
         bea.start();
-        bea.dial(&ada);
-        bea.wait_for_feed(&ada);
-        ada.kill();
+
         away.start();
         away.dial(&bea);
         show(&[&away], id, &["Meanwhile"]);
@@ -157,65 +140,6 @@ mod slow {
     }
 
     #[test]
-    fn members_exchange_messages_and_a_large_file_over_tox() {
-        let network = Network::start();
-        let [ada, bea] = ["Ada", "Bea"].map(|name| network.node(name));
-        let id = &create(&[&ada, &bea]);
-        let bytes = noise(17 << 20);
-        send_file(&ada, id, "large.bin", &bytes);
-        show(&[&bea], id, &["large.bin"]);
-        let mirror = hosting::mirror();
-        ada.shell
-            .run(&["host", "add", &hosting::code(&mirror.shell)])
-            .ok();
-        hosting::reaches(&ada, "undelivered");
-        bea.shell
-            .run(&["message", "download", id, &conversation(&bea, id, "id")[0]])
-            .ok();
-        assert!(received(&bea, id, "large.bin") == bytes);
-        hosting::reaches(&ada, "synced");
-        send(&bea, id, "Thanks");
-        wait("the message", || last(&ada, id)["text"] == "Thanks");
-        assert_eq!(last(&ada, id)["via"], "tox");
-    }
-
-    #[test]
-    fn a_group_of_more_than_ten_uses_tox_only_for_a_large_file() {
-        let network = Network::start();
-        let [ada, bea] = ["Ada", "Bea"].map(|name| network.node(name));
-        let id = &create(&[&ada, &bea]);
-        let uses_tox = || {
-            let count = conversation(&bea, id, "id").len();
-            send(&ada, id, "Hello");
-            wait("the message", || conversation(&bea, id, "id").len() > count);
-            last(&bea, id)["via"] == "tox"
-        };
-        wait("a connection", uses_tox);
-        for digit in 1..=9 {
-            chat(
-                &ada,
-                &["add", id, &format!("0x{}", digit.to_string().repeat(40))],
-            );
-        }
-        wait("the invitations", || {
-            group(&bea)["members"].as_array().unwrap().len() == 11
-        });
-        assert!((0..3).all(|_| !uses_tox()));
-        let bytes = noise(17 << 20);
-        send_file(&ada, id, "large.bin", &bytes);
-        wait("the offer", || last(&bea, id)["text"] == "large.bin");
-        bea.shell
-            .run(&[
-                "message",
-                "download",
-                id,
-                conversation(&bea, id, "id").last().unwrap(),
-            ])
-            .ok();
-        assert!(received(&bea, id, "large.bin") == bytes);
-    }
-
-    #[test]
     fn a_browser_creates_a_group_and_records_a_voice_note() {
         let [ada, bea] = ["Ada", "Bea"].map(|name| {
             let node = owner::node();
@@ -227,28 +151,5 @@ mod slow {
             include_str!("../peers/chats.mjs"),
             json!({ "ada": ada.app, "bea": bea.app }),
         );
-    }
-
-    #[test]
-    fn a_members_keys_stop_opening_a_disappearing_message_that_others_still_await() {
-        let [ada, bea, mut away] = [(); 3].map(|()| owner::node());
-        let id = &create(&[&ada, &bea, &away]);
-        away.stop();
-        ada.shell
-            .run(&["message", "settings", id, "--timer", "1s"])
-            .ok();
-        send(&ada, id, "Fleeting");
-        show(&[&bea], id, &["Fleeting"]);
-        until("the receipt", || {
-            !opens(&bea.shell, &record(&ada), "Fleeting")
-        });
-        assert!(opens(&away.shell, &record(&ada), "Fleeting"));
-        show(&[&ada], id, &[]);
-        away.start();
-        away.dial(&ada);
-        show(&[&away], id, &["Fleeting"]);
-        until("the last receipt", || {
-            !opens(&away.shell, &record(&ada), "Fleeting")
-        });
     }
 }

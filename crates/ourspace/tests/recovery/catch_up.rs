@@ -1,11 +1,6 @@
 //! Each way in which a data directory comes back: what it may do, and that the command line, the API and the
 //! app say the same (decision 0057).
 
-use std::{
-    thread::sleep,
-    time::{Duration, Instant},
-};
-
 use ourspace_node::{Home, sync::mirror::take};
 use serde_json::{Value, json};
 
@@ -96,24 +91,15 @@ impl Returned {
         }
     }
 
-    fn root(&self) -> Value {
-        let root = self.node.shell.json(&["status"])["root"].clone();
-        assert!(root.is_string());
-        root
-    }
-
-    /// Sends a group message, and returns whether the node then signs anything by itself.
-    fn signs_group_message(&self) -> bool {
-        let before = self.root();
+    /// Sends a group message, which has to wait for a holder.
+    fn keeps_group_message(&self) {
         let group = chats::group(&self.node);
-        let words = ["message", "send", text(&group["id"]), "To the group"];
-        self.node.shell.run(&words).ok();
-        // A node without peers signs nothing in its first ten seconds.
-        let deadline = Instant::now() + Duration::from_secs(13);
-        while self.root() == before && Instant::now() < deadline {
-            sleep(Duration::from_millis(250));
-        }
-        self.root() != before
+        let id = text(&group["id"]);
+        self.node
+            .shell
+            .run(&["message", "send", id, "To the group"])
+            .ok();
+        assert_eq!(crate::tox::last(&self.node, id)["status"], "waiting");
     }
 
     /// Whether a public post and a friends-only one are accepted.
@@ -198,7 +184,7 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
     // Before a peer, and after the user has resumed in the app.
     let (alone, _bea, _other) = come_back(way);
     alone.shows(pause);
-    assert_eq!(alone.signs_group_message(), pause.is_none());
+    alone.keeps_group_message();
     assert_eq!(alone.may_post(), may_post);
     alone.app.send("/held", &[("action", "resume")]);
     alone.shows(None);

@@ -2,7 +2,8 @@
 
 use std::{fs, process::Command};
 
-use serde_json::json;
+use ourspace_node::Home;
+use serde_json::{Value, json};
 
 use crate::{
     chain::{list, text},
@@ -269,12 +270,27 @@ mod slow {
         let bea = owner::node();
         lost.post(&["Hello"]);
         let id = &chats::create(&[&lost, &bea]);
+        // Her feed has the list of her groups, and later her move.
+        bea.follow(&lost.account, &lost);
+        send(&bea, id, "Before");
+        chats::show(&[&lost], id, &["Before"]);
+        until("the holder in her vault", || {
+            let home = Home::open_reader(&lost.shell.home()).unwrap();
+            let all: Vec<Value> = home
+                .store()
+                .read()
+                .unwrap()
+                .settings_under("preferences/")
+                .unwrap();
+            all.iter()
+                .any(|one| one["unsent"] == false && one.to_string().contains("offered"))
+        });
         catches_up(&bea, &lost, "Last");
         lost.kill();
         send(&bea, id, "Meanwhile");
         let mut ada = beside(phrases.restore().1, &bea);
         until("the group", || chats::group(&ada)["state"] == "joined");
-        chats::show(&[&ada], id, &["Meanwhile"]);
+        chats::show(&[&ada], id, &["Before", "Meanwhile"]);
         ada.kill();
 
         let successor = beside(phrases.recover().1, &bea);

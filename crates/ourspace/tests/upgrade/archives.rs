@@ -77,8 +77,9 @@ fn unpack(shell: &Shell, release: &str, artefact: &str) -> Value {
 fn assert_extends(now: &Value, released: &Value, path: &str) {
     match released {
         Value::Object(fields) => {
-            // Whether a poll has ended depends on today's date.
-            for (name, value) in fields.iter().filter(|(name, _)| *name != "ended") {
+            // Whether a poll has ended depends on today's date, and a group's other members now have to upgrade.
+            let is_fixed = |name: &str| !["ended", "needs_update"].contains(&name);
+            for (name, value) in fields.iter().filter(|(name, _)| is_fixed(name)) {
                 assert_extends(&now[name], value, &format!("{path}.{name}"));
             }
         }

@@ -49,24 +49,25 @@ const HOMES: [&str; 27] = [
 ];
 
 /// Prefixes of the tables that start again: the search index, counters of caches, and the chain of increments.
-const RESET_TABLES: [&str; 4] = [
+const RESET_TABLES: [&str; 6] = [
     "search_",
     "follow_revision",
     "name_revision",
     "backup_chain",
+    "chat_",
+    "hosted_link_record",
 ];
 /// Columns that a repair changes on purpose.
-const CHANGED_COLUMNS: [(&str, &str); 2] = [("carrier", "state"), ("chat_entry", "operation")];
-/// Prefixes of the settings whose values are rewritten. The tests in `archives` check the groups' state.
-const CHANGED_SETTINGS: [&str; 5] = [
+const CHANGED_COLUMNS: [(&str, &str); 1] = [("carrier", "state")];
+/// Prefixes of the settings whose values are rewritten.
+const CHANGED_SETTINGS: [&str; 4] = [
     "store.search",
     "store.recipients",
     "store.roots",
-    "chat.group/",
     "chat.outbox/",
 ];
-/// The setting that `pending_repair` replaces.
-const REMOVED_SETTING: &str = "chat.upgraded";
+/// The settings that `pending_repair` and the groups' logs replace. The tests in `archives` check the groups.
+const REMOVED_SETTINGS: [&str; 2] = ["chat.upgraded", "chat.group/"];
 
 type Row = BTreeMap<String, Value>;
 
@@ -120,7 +121,11 @@ impl Released {
             }
         }
         let settings = tables.get_mut("setting").unwrap();
-        settings.retain(|row| row["name"] != REMOVED_SETTING);
+        settings.retain(|row| {
+            !REMOVED_SETTINGS
+                .iter()
+                .any(|start| row["name"].as_str().unwrap().starts_with(start))
+        });
         for row in settings {
             let name = row["name"].as_str().unwrap();
             if CHANGED_SETTINGS.iter().any(|start| name.starts_with(start)) {

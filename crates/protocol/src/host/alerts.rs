@@ -8,7 +8,6 @@ use super::Blob;
 use crate::{account::Account, feed::model::ItemId, time::Millis};
 
 pub const MAX_BROWSERS: usize = 4;
-pub const MAX_GROUPS: usize = 200;
 pub const MAX_SENDER_KEYS: usize = 600;
 
 /// Where alerts go besides ntfy, and what causes one.

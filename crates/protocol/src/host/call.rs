@@ -6,7 +6,7 @@ use super::{
     Blob, Peers, Refusal,
     community::CommunityId,
     decode_from_device, encode,
-    invitation::{Denial, LinkId, Log, Offer, Sync, Version, Watch},
+    invitation::{Denial, Log, Offer, Sync, Version},
 };
 use crate::{
     account::Account,
@@ -23,8 +23,6 @@ const SIGNED: &[u8] = b"ourspace/call/1 signed\n";
 pub enum AnonymousCall {
     /// Reads and extends the state of an invitation link.
     Sync(Sync),
-    /// Waits until one of these links has another version.
-    Watch(Vec<Watch>),
     /// Asks for the users who are listed.
     Directory {},
     /// Asks for the user with a handle.
@@ -95,15 +93,11 @@ pub enum Reply {
     Offered {
         origin: Option<String>,
     },
-    /// The caller has a use of the link, and may read its log.
-    Admitted {
-        token: [u8; 32],
-    },
+    /// The caller has a use of the link.
+    Admitted,
     /// The caller has to wait for approval.
     Pending(Version),
     Log(Log),
-    /// The current version of each watched link.
-    Versions(Vec<(LinkId, Version)>),
     Users(Vec<ListedUser>),
     /// `None` if the mirror has no TURN server.
     Turn(Option<IceServer>),

@@ -19,9 +19,10 @@ const CALL: &[u8] = b"ourspace/log/1\n";
 pub const PAGE_BYTES: usize = 80_000;
 /// The most IDs in a reply, and in a call.
 pub const MAX_IDS: usize = 4_000;
-/// The most communities of one device.
+/// The most communities of one account, and the most groups.
 pub const MAX_COMMUNITIES: usize = 100;
-/// The largest file of a post.
+pub const MAX_GROUPS: usize = 200;
+/// The largest file of a post. A message's file above this is *large*: only its sender's mirror stores that.
 pub const FILE_BYTES: u64 = 25_000_000;
 /// The bucket of the entries that make up the state. Any other is in the bucket of its ID's first byte.
 pub const STATE_BUCKET: u16 = 256;
@@ -112,11 +113,16 @@ pub enum Delivery {
     Entries,
 }
 
-/// The request that opens a stream of [`Update`]s. It replaces the peer's previous one.
+/// The request that opens a stream. It replaces the peer's previous one of its kind.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Subscription {
-    pub proof: Option<Proof>,
-    pub logs: Vec<(CommunityId, Delivery)>,
+pub enum Subscription {
+    /// Each frame is a list of [`Update`]s.
+    Logs {
+        proof: Option<Proof>,
+        logs: Vec<(CommunityId, Delivery)>,
+    },
+    /// Each frame has the [versions](super::invitation::Version) of these invitation links, in their order.
+    Links(Vec<super::invitation::LinkId>),
 }
 
 /// A change that a holder pushes. Each frame of the stream is a list of them.
@@ -171,6 +177,12 @@ pub enum Action {
         offset: u64,
         bytes: Blob,
     },
+    /// Uploads the next part of the large file of the caller's message. The holder ignores a part that is not the next.
+    WriteLargeFile {
+        item: [u8; 10],
+        offset: u64,
+        bytes: Blob,
+    },
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -181,7 +193,7 @@ pub struct Response {
     /// The holder's clock.
     pub time: Millis,
     pub entries: Vec<Blob>,
-    /// The number up to which the log is read, or how many of the requested IDs are dealt with.
+    /// The number up to which the log is read, how many of the requested IDs are dealt with, or how many bytes of a large file are stored.
     pub next: u64,
     pub sums: Vec<u64>,
     /// Concatenated IDs, or a part of a file.
@@ -224,7 +236,9 @@ pub enum Rejection {
     #[error("it is dated in the future; check this device's clock")]
     Future,
     /// Its author has written too much in one hour.
-    #[error("a member can write at most 300 posts, replies and likes an hour; try again later")]
+    #[error(
+        "a member can write at most 300 posts, replies and likes an hour, or 3,600 messages; try again later"
+    )]
     Rate,
     /// Its author has written too much in all.
     #[error("a member's text in one community is limited to 32 MB; delete some older posts")]

@@ -13,14 +13,11 @@ pub const MAX_LIFETIME: Millis = 180 * 86_400_000;
 pub const GRACE_PERIOD: Millis = 14 * 86_400_000;
 /// The most accounts that wait for approval on one link.
 pub const MAX_APPLICANTS: usize = 100;
-/// The most links in one watch.
+/// The most links in one subscription.
 pub const MAX_WATCHED: usize = 200;
 /// The largest encrypted long form of a link, and the largest note of an applicant.
 pub const SEALED_BYTES: usize = 4_096;
 pub const NOTE_BYTES: usize = 160;
-/// The most bytes of log records in one call or reply.
-pub const PAGE_BYTES: usize = 54_000;
-
 /// The SHA-256 of the secret in a link's guest code.
 pub type LinkId = [u8; 32];
 
@@ -28,7 +25,7 @@ pub type LinkId = [u8; 32];
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
     pub id: LinkId,
-    /// Authorizes a [`Sync`]. The mirror gives it to those whom it admits.
+    /// Authorizes a [`Sync`].
     pub token: [u8; 32],
     /// The long form, which the secret of the short form decrypts.
     pub sealed: Blob,
@@ -41,14 +38,14 @@ pub struct Offer {
 /// Counts the changes to a link, from 1. Both are 0 for an unknown one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Version {
-    /// Of its log, its decisions and its closing.
+    /// Of its decisions and its closing.
     pub log: u32,
     /// Of its applicants and uses, which concern only those who manage it.
     pub requests: u32,
 }
 
 /// The version of a link that a device knows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Watch {
     pub id: LinkId,
     pub log: u32,
@@ -69,12 +66,6 @@ impl Watch {
 pub struct Sync {
     pub id: LinkId,
     pub token: [u8; 32],
-    /// The number of log records that the device has read.
-    pub from: u32,
-    /// Records for the log. Those that it has are skipped.
-    pub append: Vec<Blob>,
-    /// How many accounts the link can admit in all before its group is full.
-    pub capacity: Option<u32>,
     /// Accounts to admit (true) or to decline.
     pub decide: Vec<(Account, bool)>,
     /// Revokes the link.
@@ -89,10 +80,6 @@ pub struct Sync {
 pub struct Log {
     pub version: Version,
     pub is_closed: bool,
-    /// The number of records in the log.
-    pub count: u32,
-    /// The records after the first [`Sync::from`], up to [`PAGE_BYTES`].
-    pub records: Vec<Blob>,
     pub admitted: Vec<Account>,
     pub applicants: Vec<Applicant>,
 }

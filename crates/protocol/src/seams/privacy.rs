@@ -20,8 +20,6 @@ pub struct Privacy {
     pub pairs: Vec<Token>,
     /// Each account that has moved, after its successor.
     pub successors: Vec<(Account, Account)>,
-    /// The token and the members of each group.
-    pub groups: Vec<(Token, BTreeSet<Account>)>,
     /// Whether the node hides behind its mirrors.
     pub is_hidden: bool,
     /// The accounts that a hidden node deals with directly, because no mirror keeps their feeds for it.

@@ -120,20 +120,13 @@ fn changes(table: &str, join: &str, since: i64) -> String {
     )
 }
 
-/// Erases what a full backup leaves out, among the changed rows: disappearing messages and superseded entries.
+/// Erases what a full backup leaves out, among the changed rows: disappearing messages.
 fn erase_disappearing(conn: &Connection, since: i64) -> Result<(), StoreError> {
-    let entries = format!("SELECT key1 {}", changes("chat_entry", "", since));
-    let sql = format!(
-        "UPDATE chat_entry SET payload = NULL WHERE number IN ({entries})
-           AND EXISTS (SELECT 1 FROM chat_superseded WHERE entry = number)"
-    );
-    conn.execute(&sql, [])?;
     let messages = changes("message", "", since);
     let details = changes("message_detail", "", since);
     let sql = format!(
         "WITH logged (number) AS (SELECT key1 {messages} UNION SELECT key1 {details}),
-           related (id) AS (SELECT id FROM chat_entry WHERE number IN ({entries})
-                            UNION SELECT target FROM message_detail WHERE number IN logged)
+           related (id) AS (SELECT target FROM message_detail WHERE number IN logged)
          SELECT json_group_array(number) FROM message_detail WHERE +timer IS NOT NULL AND number IN
            (SELECT number FROM logged UNION SELECT number FROM message WHERE id IN related)"
     );

@@ -53,7 +53,8 @@ fn volume_of(conn: &Connection, cid: Cid) -> Result<Option<i64>, StoreError> {
 fn is_used(conn: &Connection, cid: Cid) -> Result<bool, StoreError> {
     let mut find = conn.prepare_cached(
         "SELECT 1 FROM file_use WHERE digest = ? AND uses > 0
-         UNION ALL SELECT 1 FROM community_file WHERE cid = ? AND bytes IS NOT NULL",
+         UNION ALL SELECT 1 FROM community_file WHERE cid = ?2 AND bytes IS NOT NULL
+         UNION ALL SELECT 1 FROM large_file WHERE cid = ?2",
     )?;
     Ok(find.exists(params![cid.digest(), cid.to_bytes()])?)
 }

@@ -10,10 +10,11 @@ pub(crate) const FULL: &str = "*";
 pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(crate) const BY_ROW: [(&str, &[&str]); 28] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 29] = [
     ("accepted_link", &["id"]),
     ("answered_event", &["id"]),
     ("bookmark", &["address", "id"]),
+    ("chat", &["id"]),
     ("chat_context", &["entry"]),
     ("chat_entry", &["number"]),
     ("chat_member", &["address"]),
@@ -153,12 +154,6 @@ fn sql() -> String {
             (format!("DELETE ON {table}"), deleted, old),
         ]);
     }
-    // A restore holds back the queued group messages that are newer than this setting.
-    all.push((
-        "UPDATE ON setting".to_owned(),
-        "new.name = 'node.reached' AND EXISTS (SELECT 1 FROM chat_queue)".to_owned(),
-        log("setting", "new", &["name"], false),
-    ));
     let full = log(FULL, "", &[], false);
     for (body, events) in [(&*full, &STRUCTURAL[..]), (OUTDATE, &ERASURES)] {
         let trigger = |(event, condition): &(&str, &str)| {
@@ -196,10 +191,10 @@ mod tests {
     const REBUILT: &str = "about account alerted_envelope answer audience_key authored avatar backup_chain \
         backup_change backup_round block carrier commitment community community_author community_entry \
         community_file community_holder community_sum hosted_community contact_claim contact_topic contact_withdrawal \
-        denied_account device_key device_peer dictionary discussed early early_sender edge event_post fetched file_use \
+        denied_account device_key device_peer dictionary discussed early edge event_post fetched file_use \
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
         former_name friend_group friend_status front_page guest_code hosted_change hosted_feed hosted_handle hosted_limit \
-        hosted_link hosted_link_record hosted_size internal_follow item_count join_request \
+        hosted_link chat_secret large_file hosted_size internal_follow item_count join_request \
         known_attachment last_restore last_whole late_block late_version lost_version media_post membership \
         message_ack mirror name_change node node_quiet nostr_version notice numeric_id open_feed outbox own_record page page_report pair_key \
         pending_repair post prekey private_file private_id private_item private_notice queued_alert reaction record sending_key served \

@@ -63,6 +63,7 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0041_open_feeds.sql"),
     include_str!("../../migrations/0042_late_versions.sql"),
     include_str!("../../migrations/0043_avatars.sql"),
+    include_str!("../../migrations/0044_group_logs.sql"),
 ];
 
 const WRITERS_ONLY: &str = "-- Writers only";

@@ -20,8 +20,6 @@ use crate::{
 /// What a commit may have changed. Each scope includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ChangeScope {
-    /// A group has a new text of the user's. Earlier entries may have left its queue, but are unchanged.
-    Append,
     /// Conversations, and the outbox carriers in the user's feed.
     Messages,
     /// Other people's feeds, keys, contacts, and the follows that friends and groups need.

@@ -46,7 +46,7 @@ fn row_of(row: &Row<'_>) -> Result<CommunityRow> {
     })
 }
 
-fn cid_of(row: &Row<'_>) -> Result<Cid> {
+pub(super) fn cid_of(row: &Row<'_>) -> Result<Cid> {
     Cid::from_bytes(row.get_ref(0)?.as_blob().unwrap_or_default())
         .map_err(|_| StoreError::damaged("file name"))
 }
@@ -240,6 +240,7 @@ impl Writer<'_> {
         for cid in private.all(sql, [of.number], cid_of)? {
             self.release(cid)?;
         }
+        self.release_large_files(of, None)?;
         for table in ["file", "entry", "sum", "author"] {
             let sql = format!("DELETE FROM community_{table} WHERE community = ?");
             private.execute(&sql, [of.number])?;

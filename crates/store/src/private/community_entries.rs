@@ -3,13 +3,13 @@
 use std::ops::RangeInclusive;
 
 use ourspace_e2ee::{
-    community::{Body, Entry, Verdict},
+    community::{Body, Entry, KeyId, MessageHeader, Verdict},
     post::PostId,
 };
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
-    host::community::{EntryId, Position, STATE_BUCKET, SUM_MASK, summand},
+    host::community::{EntryId, FILE_BYTES, Position, STATE_BUCKET, SUM_MASK, summand},
     time::Millis,
 };
 use rusqlite::{Row, params, params_from_iter, types::Value};
@@ -35,6 +35,7 @@ pub enum EntryKind {
     Use = 5,
     Unknown = 6,
     MemberKey = 7,
+    Message = 8,
 }
 
 impl EntryKind {
@@ -46,6 +47,7 @@ impl EntryKind {
             Body::SealedItem(header) if header.kind.is_post() => Self::Post,
             Body::Item { .. } | Body::SealedItem(_) => Self::Reaction,
             Body::MemberKey { .. } => Self::MemberKey,
+            Body::SealedMessage(_) => Self::Message,
             Body::Remove { .. } | Body::Delete { .. } => Self::Erasure,
             Body::Member { .. } => Self::Member,
             Body::Use { .. } => Self::Use,
@@ -98,6 +100,10 @@ pub enum Selection {
     Requests,
     /// An author's `member_key` entries, also the refused ones.
     KeysOf(Account),
+    /// The messages that are dated before a time, also the refused ones.
+    MessagesBefore(Millis),
+    /// The shown messages after a position whose entries name a key.
+    MessagesWith(u64, KeyId),
     /// The held items.
     Held,
     /// The held and the refused ones.
@@ -171,6 +177,15 @@ impl Selection {
                 "+date",
                 vec![],
             ),
+            Self::MessagesBefore(time) => ("kind = 8 AND date < ?2", "NULL", vec![number(time)]),
+            Self::MessagesWith(after, key) => (
+                "position > ?2 AND +kind = 8 AND +verdict = 0 AND instr(payload, ?3)",
+                "position",
+                vec![
+                    number(after),
+                    blob(&serde_json::to_vec(key).unwrap_or_default()),
+                ],
+            ),
             Self::NotShown => ("verdict > 0", "NULL", vec![]),
             Self::RefusedBefore(time) => (
                 "verdict > 0 AND verdict = 2 AND judged < ?2",
@@ -197,6 +212,14 @@ fn entry_of(row: &Row<'_>) -> Result<StoredEntry> {
 }
 
 fn files(entry: &Entry) -> Vec<Cid> {
+    if let Body::SealedMessage(header) = entry.content.body {
+        return Vec::from_iter(
+            header
+                .file
+                .filter(|(_, size)| *size <= FILE_BYTES)
+                .map(|(cid, _)| cid),
+        );
+    }
     let header = entry.content.body.header();
     header.map(|header| header.files).unwrap_or_default()
 }
@@ -409,6 +432,13 @@ impl Writer<'_> {
             private.add_to_sizes(of, entry.author, -bytes)?;
             for cid in files(entry) {
                 self.release_community_file(of, cid)?;
+            }
+            if let Body::SealedMessage(MessageHeader {
+                file: Some((cid, _)),
+                ..
+            }) = entry.content.body
+            {
+                self.release_large_files(of, Some((cid, entry.author)))?;
             }
         }
         Ok(())

@@ -109,17 +109,12 @@ fn device_of(row: &Row<'_>) -> Result<ToxDevice, StoreError> {
     })
 }
 
-/// The prefix of the settings with the state of each group.
-pub const GROUP_SETTINGS: &str = "chat.group/";
-
 impl Private<'_> {
     /// Turns a parsed or stored peer into [`Peer::Group`] if it is a group's ID.
     pub fn resolve(&self, peer: Peer) -> Result<Peer, StoreError> {
-        let sql = "SELECT 1 FROM setting WHERE name = ?";
+        let sql = "SELECT 1 FROM chat WHERE id = ?";
         Ok(match peer {
-            Peer::Tox(key) if self.exists(sql, [format!("{GROUP_SETTINGS}{key}")])? => {
-                Peer::Group(key.0)
-            }
+            Peer::Tox(key) if self.exists(sql, [key.0])? => Peer::Group(key.0),
             peer => peer,
         })
     }

@@ -10,18 +10,14 @@ use super::{
 use crate::{error::StoreError, tables::columns::instant};
 
 impl Private<'_> {
-    /// Holds the undelivered messages and cross-posts that were queued up to `until`. A sent group
-    /// message counts as delivered if it was queued before the feed was last `replicated`.
-    pub fn hold_queues(&self, replicated: Millis, until: Millis) -> Result<(), StoreError> {
+    /// Holds the undelivered messages and cross-posts that were queued up to `until`.
+    pub fn hold_queues(&self, until: Millis) -> Result<(), StoreError> {
         let until = instant(until)?;
         self.execute(
             "INSERT OR IGNORE INTO held_message
              SELECT number FROM message_outbox CROSS JOIN message ON number = message_outbox.message
-               WHERE recipient = peer AND status < 2 AND text <> '' AND queued <= ?2
-             UNION SELECT message.number FROM chat_queue CROSS JOIN chat_entry ON chat_entry.number = entry
-               CROSS JOIN message USING (id)
-               WHERE recipient = zeroblob(20) AND text <> '' AND (status = 0 OR queued > ?1) AND queued <= ?2",
-            [instant(replicated)?, until],
+               WHERE recipient = peer AND status < 2 AND text <> '' AND queued <= ?",
+            [until],
         )?;
         self.execute(
             "INSERT OR IGNORE INTO held_message SELECT event.number

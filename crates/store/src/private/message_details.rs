@@ -56,8 +56,6 @@ pub(crate) fn erase(conn: &Connection, numbers: &str) -> Result<(), StoreError> 
         "UPDATE message_detail AS edit SET expires =
            (SELECT expires FROM message CROSS JOIN message_detail USING (number) WHERE id = edit.target)
          WHERE number IN (SELECT value FROM json_each(?)) AND target IS NOT NULL AND timer IS NOT NULL",
-        "UPDATE chat_entry SET payload = NULL WHERE operation IS NULL AND (id, +chat) IN
-           (SELECT id, peer FROM message WHERE number IN (SELECT value FROM json_each(?)))",
         "UPDATE message_detail SET target = NULL, timer = NULL, details = '{}'
          WHERE number IN (SELECT value FROM json_each(?))",
         "UPDATE message SET text = '', file_size = NULL, file_state = NULL, file_cid = NULL, file_key = NULL,
@@ -68,11 +66,10 @@ pub(crate) fn erase(conn: &Connection, numbers: &str) -> Result<(), StoreError> 
     Ok(())
 }
 
-/// Erases all disappearing messages and superseded entries from a copy of the database.
+/// Erases all disappearing messages from a copy of the database, and the keys that could bring them back.
 pub(crate) fn erase_disappearing(copy: &Connection) -> Result<(), StoreError> {
-    copy.execute(
-        "UPDATE chat_entry SET payload = NULL WHERE number IN chat_superseded",
-        [],
+    copy.execute_batch(
+        "DELETE FROM chat_secret; UPDATE chat_entry SET payload = NULL WHERE operation IS NULL",
     )?;
     let sql = "SELECT json_group_array(number) FROM message_detail WHERE timer IS NOT NULL";
     erase(
@@ -179,10 +176,9 @@ impl Private<'_> {
         )
     }
 
-    /// The next time at which a message disappears, or a queued entry is due.
+    /// The next time at which a message disappears.
     pub fn next_message_timer(&self, now: Millis) -> Result<Option<Millis>, StoreError> {
-        let sql = "SELECT min(at) FROM (SELECT min(expires) AS at FROM message_detail WHERE timer IS NOT NULL AND expires > ?1
-                   UNION ALL SELECT min(queued) FROM chat_queue WHERE queued > ?1)";
+        let sql = "SELECT min(expires) FROM message_detail WHERE timer IS NOT NULL AND expires > ?";
         Ok(self
             .one(sql, [instant(now)?], |row| Ok(uint(row, 0).ok()))?
             .flatten())

@@ -16,7 +16,6 @@ macro_rules! redacted_debug {
 pub(crate) mod address_book;
 mod avatars;
 mod carriers;
-mod chat_context;
 pub(crate) mod chats;
 pub(crate) mod communities;
 pub(crate) mod community_entries;
@@ -39,6 +38,7 @@ mod internal_follows;
 pub(crate) mod items;
 pub(crate) mod keys;
 mod known_attachments;
+mod large_files;
 pub(crate) mod message_body;
 pub(crate) mod message_details;
 pub(crate) mod messages;
@@ -116,31 +116,6 @@ impl Private<'_> {
     /// The settings whose names start with `prefix`.
     pub fn settings_under<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, StoreError> {
         values::under(self.view.conn, prefix)
-    }
-
-    /// Like [`settings_under`](Self::settings_under), for large values that are read often.
-    pub fn cached_settings<T: DeserializeOwned + Clone + Send + 'static>(
-        &self,
-        prefix: &str,
-    ) -> Result<Vec<T>, StoreError> {
-        self.all(values::UNDER, [prefix], |row| {
-            let name: String = row.get(0)?;
-            self.shared
-                .parsed
-                .parse(&name, row.get(1)?)
-                .map_err(|error| StoreError::damaged(format!("setting {name} ({error})")))
-        })
-    }
-
-    /// Stores one of the [`cached_settings`](Self::cached_settings).
-    pub fn put_cached_setting<T: serde::Serialize + Clone + Send + 'static>(
-        &self,
-        name: &str,
-        value: &T,
-    ) -> Result<(), StoreError> {
-        let text = values::put_json(self.view.conn, name, value)?;
-        self.shared.parsed.remember(name, text, value);
-        Ok(())
     }
 
     fn execute(&self, sql: &str, params: impl Params) -> Result<usize, StoreError> {

@@ -1,6 +1,6 @@
 //! The user's large files that someone has yet to download. No mirror has them.
 
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use rusqlite::params;
 
 use super::Private;
@@ -29,6 +29,12 @@ impl Private<'_> {
             [instant(before)?],
         )
         .map(drop)
+    }
+
+    /// The numbers of a conversation's messages whose files are pending.
+    pub fn pending_files(&self, peer: Peer) -> Result<Vec<i64>, StoreError> {
+        let sql = "SELECT DISTINCT number FROM pending_file CROSS JOIN message ON number = pending_file.message WHERE peer = ?";
+        self.all(sql, [peer.as_bytes()], |row| Ok(row.get(0)?))
     }
 
     pub fn has_pending_file(&self) -> Result<bool, StoreError> {

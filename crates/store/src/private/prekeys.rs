@@ -9,15 +9,11 @@ use crate::{error::StoreError, tables::columns::instant};
 
 /// The most prekeys of one account, including those of its revoked devices.
 const MAX_DEVICES: i64 = 64;
-/// How far back a new device gets group messages, which covers the gap since a daily backup.
-const CATCH_UP: i64 = 3 * 86_400_000;
 
 /// A device's newest prekey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Prekey {
     pub serial: u64,
-    /// The device gets no group messages up to this entry number, which predate it.
-    pub after: i64,
 }
 
 impl Private<'_> {
@@ -33,16 +29,10 @@ impl Private<'_> {
         } else {
             ""
         };
-        let sql = format!("SELECT device, created, serial, after FROM device_key LEFT JOIN prekey {index} USING (address, device)
+        let sql = format!("SELECT device, created, serial FROM device_key LEFT JOIN prekey {index} USING (address, device)
              WHERE address = ? AND device <> address AND expires >= ? ORDER BY device");
         self.all(&sql, params![account.0, instant(now)?], |row| {
-            let prekey = match row.get(3)? {
-                Some(after) => Some(Prekey {
-                    serial: uint(row, 2)?,
-                    after,
-                }),
-                None => None,
-            };
+            let prekey = uint(row, 2).ok().map(|serial| Prekey { serial });
             Ok((Account(row.get(0)?), uint(row, 1)?, prekey))
         })
     }
@@ -57,16 +47,15 @@ impl Private<'_> {
     pub fn put_prekey(&self, key: &DeviceKey, now: Millis) -> Result<(), StoreError> {
         let changed = self.execute(
             "INSERT INTO prekey VALUES (?1, ?2, ?3, ?4,
-               iif(EXISTS (SELECT 1 FROM prekey WHERE address = ?1 AND seen <> ?4),
-                   coalesce((SELECT min(number) - 1 FROM chat_entry WHERE date BETWEEN ?4 - ?6 AND ?4 + ?6),
-                        (SELECT max(number) FROM chat_entry), 0), 0), ?5)
+               0, ?5)
              ON CONFLICT DO UPDATE SET serial = ?3, public = ?5 WHERE serial < ?3",
             params![
                 key.account.0,
                 key.device.0,
                 instant(key.created)?,
                 instant(now)?,
-                key.public, CATCH_UP ],
+                key.public
+            ],
         )?;
         self.execute(
             "DELETE FROM prekey WHERE address = ?1 AND device IN

@@ -113,7 +113,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0040_waiting.sql"),
         include_str!("../../migrations/0041_open_feeds.sql"),
         include_str!("../../migrations/0042_late_versions.sql"),
-        include_str!("../../migrations/0043_avatars.sql")
+        include_str!("../../migrations/0043_avatars.sql"),
+        include_str!("../../migrations/0044_group_logs.sql")
     );
     for kind in ["TRIGGER", "INDEX", "TABLE"] {
         for rest in migrations.split(&format!("CREATE {kind} ")).skip(1) {

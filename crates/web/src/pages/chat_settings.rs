@@ -37,8 +37,8 @@ const TIMERS: [u32; 8] = [
     7 * 86_400,
     28 * 86_400,
 ];
-/// The most people who can join a group with one member.
-pub(super) const MAX_NEWCOMERS: u32 = 49;
+/// How many people a group's link without a limit is expected to bring.
+pub(super) const USUAL_NEWCOMERS: u32 = 49;
 pub(super) const MAX_PICTURE: usize = 100 << 20;
 
 pub(super) fn router() -> Router<Arc<AppState>> {

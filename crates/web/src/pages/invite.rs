@@ -112,7 +112,7 @@ impl Page {
 
     /// The free places on the mirror, if the link can admit more people than that.
     fn shortage(&self, link: &OpenLink) -> Option<u32> {
-        let wanted = link.uses.unwrap_or(super::chat_settings::MAX_NEWCOMERS);
+        let wanted = link.uses.unwrap_or(super::chat_settings::USUAL_NEWCOMERS);
         self.places
             .filter(|places| *places < wanted.saturating_sub(link.used))
     }

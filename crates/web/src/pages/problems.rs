@@ -48,7 +48,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::Copied => ("problem-copied", "/held"),
         AccountProblem::RestoredKey => ("problem-restored-key", "/held"),
         AccountProblem::Restored => ("problem-restored", "/held"),
-        AccountProblem::GroupsWaiting => ("problem-groups", "/held"),
+
         AccountProblem::CopyInUse => ("problem-copy-in-use", "/devices"),
         AccountProblem::ScheduleFailed => ("problem-schedule", "/articles"),
         AccountProblem::HeldItems => ("problem-held", "/held"),

@@ -23,13 +23,15 @@ use crate::{
     communities::{
         CommunityChange, CommunityError, CommunityOptions, CommunityView, Decision, MemberState,
         editor::Editor,
+        groups::conversion,
         membership::{self, Membership, id_of},
     },
+    community_sync::peers::Freshness,
     handle::Communities,
-    home::held::Scope,
+    home::{held::Scope, mirrors},
     hosting::{HostCall, HostError, NodeAddresses, client},
     identity::Identity,
-    messages::groups::manage::shrink,
+    messages::{ChatState, Messenger, shrink},
     publishing::{
         clearance::{Clearance, Heard},
         compose::{self, Draft, Edit, EditOptions, Posted},
@@ -52,8 +54,18 @@ impl Communities<'_> {
     pub(crate) fn write<T>(self, job: impl FnOnce(&Writer<'_>) -> Result<T>) -> Result<T> {
         let value = self.0.home().write(job)?;
         self.0.daemon().wake(Wake::Changed);
-        self.0.refresh_clients();
+        self.changed();
         Ok(value)
+    }
+
+    /// Tells the node's clients that a log has changed.
+    pub(crate) fn changed(self) {
+        self.0.refresh_clients();
+        self.0
+            .daemon()
+            .messenger()
+            .into_iter()
+            .for_each(Messenger::notify);
     }
 
     /// The same for a job that signs entries, none of which is encrypted or shuts anyone out.
@@ -87,6 +99,7 @@ impl Communities<'_> {
     }
 
     fn submit(self, id: Peer, action: Action) -> Result<Sent<CommunityView>> {
+        self.0.snapshot()?.membership(id)?;
         let sent = self
             .0
             .gate()
@@ -144,6 +157,7 @@ impl Communities<'_> {
 
     /// Leaves a community on all of the user's devices. Their posts stay in it.
     pub fn leave(self, id: Peer) -> Result<Sent<()>> {
+        self.0.snapshot()?.membership(id)?;
         let sent = self
             .0
             .gate()
@@ -154,6 +168,10 @@ impl Communities<'_> {
     pub(super) fn depart(self, clearance: Clearance) -> Result<()> {
         let id = community_of(clearance)?;
         let snapshot = self.0.snapshot()?;
+        if snapshot.chat(id.peer()).is_ok() {
+            drop(snapshot);
+            return self.0.chats().depart(clearance);
+        }
         let view = snapshot.community(id.peer())?;
         let is_alone = snapshot.community_members(id.peer())?.len() <= 1;
         drop(snapshot);
@@ -174,7 +192,9 @@ impl Communities<'_> {
             }
             Ok(membership::end(
                 editor.ledger.writer,
+                editor.own,
                 id,
+                ChatState::Left,
                 editor.ledger.now,
             )?)
         })
@@ -267,7 +287,8 @@ impl Communities<'_> {
         }
         let mut hosts = client::for_links(&self.0.home().store().read()?)?;
         hosts.retain(|host| host.is_usable() && !host.is_unreachable());
-        if hosts.is_empty() && !IN_BROWSER && !self.0.hosts().has_active().unwrap_or(true) {
+        // A user whose mirror is gone may have chosen to appear directly.
+        if hosts.is_empty() && !IN_BROWSER && !mirrors::is_hidden(self.0.home())? {
             let own = self.0.host_call::<NodeAddresses>(HostCall::Addresses);
             return Ok(Vec::from_iter(own.map(|own| (own.peer, Vec::new()))));
         }
@@ -278,12 +299,13 @@ impl Communities<'_> {
     }
 
     /// Signs what is due without the user, and queues the revocations, which need the holders' answer.
-    /// Only a device that `is_synced` with a holder sees to the keys. Returns whether it waits for its turn with those.
-    pub(crate) fn maintain(self, id: GroupId, is_synced: bool) -> Result<bool> {
+    /// Returns whether it waits for its turn with the keys.
+    pub(crate) fn maintain(self, id: GroupId, freshness: Freshness) -> Result<bool> {
         if !self.0.home().may_sign_unasked()? {
             return Ok(false);
         }
         let holders = self.own_holders()?;
+        let mirrors = self.mirror_addresses(id)?;
         let identity = Identity::load(self.0.home())?;
         let now = self.0.safe_time();
         let time = self.0.confirmed_time();
@@ -292,6 +314,10 @@ impl Communities<'_> {
                 return Ok(false);
             }
             let mut editor = Editor::open(writer, &identity, id, now)?;
+            editor.exchange_holders(&holders, &mirrors)?;
+            if editor.ledger.reader.is_none() {
+                return Ok(false);
+            }
             waiting::track_revocations(&editor, time)?;
             if !editor.may_act_unasked()? {
                 return Ok(false);
@@ -299,8 +325,17 @@ impl Communities<'_> {
             for (peer, addresses) in &holders {
                 editor.announce(peer, addresses)?;
             }
-            if !is_synced {
+            let is_group = editor.ledger.is_group();
+            if is_group {
+                editor.publish_key()?;
+                editor.carry_over_settings()?;
+            }
+            if freshness == Freshness::Behind {
                 return Ok(false);
+            }
+            if is_group && freshness == Freshness::Synced {
+                editor.rotate_prekey()?;
+                editor.tend_group()?;
             }
             editor.publish_key()?;
             editor.tend_keys()
@@ -332,14 +367,23 @@ impl Communities<'_> {
             .write(|writer| Ok(Membership::update(writer.private(), id, done)?))
     }
 
-    /// Does what is due about all communities, whether or not a peer is within reach.
-    pub(crate) fn maintain_all(self) -> Result<()> {
+    /// Does what is due about all communities, whether or not a peer is within reach. Returns whether one waits for its turn with the keys.
+    pub(crate) fn maintain_all(self) -> Result<bool> {
         let store = self.0.home().store();
+        if store.read()?.private()?.has_old_groups()? && !self.0.home().is_mirror_only()? {
+            store.write(|writer| conversion::convert(writer, self.0.account(), self.0.now()))?;
+        }
         let all = store.read()?.private()?.documents::<Membership>()?;
+        let fresh = self.freshness_as_holder()?;
+        let mut is_waiting = false;
         for one in all {
             let Some(left) = one.left else {
-                if let Err(error) = self.maintain(one.id, false) {
-                    tracing::debug!(%error, "could not maintain a community");
+                match self.maintain(
+                    one.id,
+                    fresh.get(&one.id).copied().unwrap_or(Freshness::Behind),
+                ) {
+                    Ok(waits) => is_waiting |= waits,
+                    Err(error) => tracing::debug!(%error, "could not maintain a community"),
                 }
                 continue;
             };
@@ -352,11 +396,11 @@ impl Communities<'_> {
                 })?;
             }
         }
-        Ok(())
+        Ok(is_waiting)
     }
 }
 
-fn community_of(clearance: Clearance) -> Result<GroupId> {
+pub(super) fn community_of(clearance: Clearance) -> Result<GroupId> {
     match clearance.scope {
         Scope::Community(id) => Ok(id),
         Scope::Friends => Err(CommunityError::NotFound),

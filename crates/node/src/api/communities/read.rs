@@ -25,7 +25,25 @@ const MIN_PREFIX: usize = 4;
 const MAX_SEARCHED: usize = 5_000;
 
 impl Snapshot<'_> {
-    fn membership(&self, id: Peer) -> Result<(Membership, CommunityRow)> {
+    pub(super) fn membership(&self, id: Peer) -> Result<(Membership, CommunityRow)> {
+        Some(self.any_membership(id)?)
+            .filter(|(one, _)| !one.shared.is_group)
+            .ok_or(CommunityError::NotFound)
+    }
+
+    /// The user's standing in the log of a community or a group.
+    pub(crate) fn log(&self, id: Peer) -> Result<CommunityView> {
+        let (membership, row) = self.any_membership(id)?;
+        Ok(view::community(
+            &self.reader,
+            self.own,
+            &membership,
+            &row,
+            self.now,
+        )?)
+    }
+
+    fn any_membership(&self, id: Peer) -> Result<(Membership, CommunityRow)> {
         let id = id_of(id)?;
         let found =
             self.private(|private| Ok(Membership::load(private, id)?.zip(private.community(id)?)))?;
@@ -36,7 +54,10 @@ impl Snapshot<'_> {
     pub fn community_names(&self) -> std::result::Result<Vec<(Peer, String)>, ReadError> {
         let names = |private: Private<'_>| {
             let mut all = Vec::new();
-            for one in Membership::all(private)? {
+            for one in Membership::all(private)?
+                .into_iter()
+                .filter(|one| !one.shared.is_group)
+            {
                 let known = private.community(one.id)?.map(|row| row.name);
                 all.push((
                     one.id.peer(),

@@ -9,6 +9,7 @@ use crate::{
     blog::articles::ArticleDraft,
     communities::{
         CommunityChange, Decision, MemberState, PostingMode,
+        groups::messages,
         membership::{self, id_of},
     },
     handle::{Gate, offload::offload},
@@ -66,6 +67,20 @@ impl Gate<'_> {
     pub(crate) async fn ask_holders(self, id: GroupId) -> Result<Clearance> {
         let question = self.question(Scope::Community(id), Heard::Everything, None)?;
         self.hear(&question).await
+    }
+
+    /// Asks a group's holders before its messages are encrypted; `None` if those have to wait.
+    pub(crate) async fn ask_to_write(self, id: GroupId) -> Result<Option<Clearance>> {
+        let scope = Scope::Community(id);
+        if self.due(scope)?.iter().any(|one| one.action.shuts_out())
+            || self.awaits_revocation(scope, &Action::Relay)?
+        {
+            return Ok(None);
+        }
+        let clearance = self
+            .hear(&self.question(scope, Heard::Removals, None)?)
+            .await?;
+        Ok(Some(clearance).filter(|one| one.heard >= Heard::Removals))
     }
 
     /// Callers ignore an error, because the action itself reports it.
@@ -133,8 +148,16 @@ impl Gate<'_> {
                 Heard::Everything
             }
             (Action::Leave, Scope::Community(id)) => {
-                match self.0.snapshot()?.community(id.peer()).map(|one| one.state) {
+                let has_messages = !messages::unsealed(
+                    self.0.home().store().read()?.private()?,
+                    self.0.account(),
+                    id,
+                )?
+                .is_empty();
+                match self.0.snapshot()?.log(id.peer()).map(|one| one.state) {
                     Ok(MemberState::Moderator) => Heard::Everything,
+                    // What the user has written in a group goes first.
+                    Ok(MemberState::Member) if has_messages => Heard::Removals,
                     _ => Heard::Nothing,
                 }
             }

@@ -2,15 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_e2ee::community::{Community, Entry, KeyId, Secret};
+use ourspace_e2ee::community::{Community, Entry, KeyId, Secret, group_psk};
 use ourspace_store::Selection;
 
 use super::{BATCH, Ledger, Result, state};
-use crate::communities::membership::Membership;
+use crate::communities::{items::Reader, membership::Membership};
 
 impl Ledger<'_, '_> {
     /// Shows all that the keys decrypt, when they may be newer than the rest of the store.
     pub(super) fn unlock_all(&mut self) -> Result<()> {
+        // A group's keys are in no backup.
+        if self.is_group() {
+            return Ok(());
+        }
         self.change_membership(|one| one.keys.locked_after = None)?;
         match self.state.as_deref().is_some_and(Community::is_private) {
             true => self.show_unlocked(0, |_| true),
@@ -23,6 +27,9 @@ impl Ledger<'_, '_> {
         let Some((reader, community)) = self.reader.as_ref().zip(self.state.as_ref()) else {
             return Ok(());
         };
+        if reader.secrets.is_some() {
+            return self.unlock_group();
+        }
         let mut shared = reader.membership.shared.clone();
         let mut keyring = reader.membership.keys.keyring.clone();
         let mut new = BTreeSet::new();
@@ -60,6 +67,57 @@ impl Ledger<'_, '_> {
         })
     }
 
+    /// The same in a group, where only the keys of the settings go into the membership.
+    fn unlock_group(&mut self) -> Result<()> {
+        let private = self.writer.private();
+        let graph = self.state.as_ref().and_then(|state| state.keys.as_ref());
+        let Some((
+            Reader {
+                membership,
+                secrets: Some(secrets),
+                ..
+            },
+            graph,
+        )) = self.reader.as_mut().zip(graph)
+        else {
+            return Ok(());
+        };
+        let link = membership.shared.link_secret.iter().map(|key| Secret {
+            key: key.clone(),
+            serial: None,
+        });
+        let openers = Vec::from_iter(secrets.openers().chain(link));
+        secrets
+            .keyring
+            .add_settings(graph, &membership.keys.keyring);
+        let new = secrets
+            .keyring
+            .learn(graph, &group_psk(self.row.id), &openers);
+        if new.is_empty() {
+            return Ok(());
+        }
+        private.put_document(secrets)?;
+        let mut settings = membership.keys.keyring.clone();
+        settings.add_settings(graph, &secrets.keyring);
+        let locked_after = membership.keys.locked_after;
+        if settings != membership.keys.keyring {
+            self.change_membership(|one| one.keys.keyring = settings)?;
+            self.state = state(private, &self.row)?;
+            self.describe()?;
+        }
+        let mut unlocked = Vec::new();
+        for selection in locked_after.into_iter().flat_map(|after| {
+            new.iter()
+                .map(move |key| Selection::MessagesWith(after, *key))
+        }) {
+            unlocked.extend(self.select(&selection)?);
+        }
+        unlocked.sort_by_key(|one| one.entry.date);
+        unlocked
+            .iter()
+            .try_for_each(|one| self.show_message(&one.entry))
+    }
+
     /// Shows the items after a position in the log that some new keys decrypt.
     fn show_unlocked(&self, mut after: u64, is_new: impl Fn(KeyId) -> bool) -> Result<()> {
         let private = self.writer.private();
@@ -89,7 +147,7 @@ impl Ledger<'_, '_> {
             .reader
             .as_ref()
             .filter(|_| !entry.content.body.is_state());
-        reader.is_some_and(|reader| !reader.membership.keys.keyring.can_open(entry))
+        reader.is_some_and(|reader| !reader.keyring().can_open(entry))
     }
 
     /// Remembers an entry that this transaction has added to the log, if one of its keys is missing.

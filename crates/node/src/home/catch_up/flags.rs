@@ -15,8 +15,6 @@ pub(super) const STALE: &str = "friends.stale";
 /// The last epoch in which this device can decrypt all changes to the list; null if only the user can
 /// confirm it.
 pub(super) const COMPLETE: &str = "friends.complete";
-/// Present while the rosters of groups may lack removals.
-pub(super) const GROUPS: &str = "chat.stale";
 
 /// A new fork within this time of a merged one means that both copies are in use.
 pub(super) const RIVAL_WINDOW: Millis = 3_600_000;

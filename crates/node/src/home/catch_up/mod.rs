@@ -4,12 +4,11 @@
 //! removals. Callers ask [`CatchUp`] what they may do, and report events to [`transitions`]. No other module
 //! sees the stored flags, which are partly independent.
 //!
-//! | [`Reason`] | public post | friends-only post; message | group message | revocation | announcing, background signing, backup upload |
-//! |---|---|---|---|---|---|
-//! | `RestoredKey` | refused | waits; refused | waits | refused | nothing can be signed |
-//! | `Restored` | yes | waits; refused | waits | refused | yes |
-//! | `Copied` | stays here | stays here | waits | yes | waits |
-//! | `Groups` | yes | yes | waits | yes | yes |
+//! | [`Reason`] | public post | friends-only post; message | revocation | announcing, background signing, backup upload |
+//! |---|---|---|---|---|
+//! | `RestoredKey` | refused | waits; refused | refused | nothing can be signed |
+//! | `Restored` | yes | waits; refused | refused | yes |
+//! | `Copied` | stays here | stays here | yes | waits |
 //!
 //! Apart from those pauses, the friend list is *stale* from a restore or a copy until the user confirms it. Only
 //! a restore as a new device also accepts the word of a *witness*: one of the user's mirrors or devices.
@@ -25,7 +24,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 use serde::{Deserialize, Serialize};
 
-use self::flags::{BEHIND, COMPLETE, COPIED, GROUPS, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED};
+use self::flags::{BEHIND, COMPLETE, COPIED, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED};
 
 /// The devices that may have signed missing posts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,8 +45,6 @@ pub(crate) enum Reason {
     Restored,
     /// It came back from a file copy or a disk image.
     Copied,
-    /// A message is queued for a group whose roster may lack removals.
-    Groups,
 }
 
 /// Memberships, by member and audience.
@@ -77,9 +74,6 @@ impl<'p> CatchUp<'p> {
             Some(Behind::Own) => Some(Reason::RestoredKey),
             _ if !self.may_announce()? => Some(Reason::Copied),
             Some(Behind::Others) => Some(Reason::Restored),
-            None if !self.may_send_to_groups()? && self.0.has_unsent_entry()? => {
-                Some(Reason::Groups)
-            }
             None => None,
         })
     }
@@ -107,11 +101,6 @@ impl<'p> CatchUp<'p> {
     /// A copy does not know the last serial number, and two running copies would rotate forever.
     pub(crate) fn may_rotate_prekey(self, now: Millis) -> Result<bool, StoreError> {
         Ok(self.may_announce()? && !self.has_rival(now)?)
-    }
-
-    /// Whether the rosters of groups can be trusted.
-    pub(crate) fn may_send_to_groups(self) -> Result<bool, StoreError> {
-        Ok(!self.has(GROUPS)?)
     }
 
     /// Whether another copy has published within the last hour, while this one was in use.

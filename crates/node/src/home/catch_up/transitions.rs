@@ -6,7 +6,7 @@ use ourspace_store::{StoreError, Writer};
 
 use super::{
     Behind, CatchUp, Confirmed,
-    flags::{BEHIND, COMPLETE, COPIED, GROUPS, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED},
+    flags::{BEHIND, COMPLETE, COPIED, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED},
 };
 
 type Result<T = ()> = std::result::Result<T, StoreError>;
@@ -76,7 +76,7 @@ fn unconfirm(writer: &Writer<'_>, complete: Option<u64>, devices: &[Account]) ->
     }
     writer.put_setting(STALE, &Confirmed::new())?;
     writer.put_setting(UNSYNCED, &devices)?;
-    writer.put_setting(GROUPS, &true)?;
+
     writer.private().recipients_changed()
 }
 
@@ -106,21 +106,12 @@ pub(crate) fn synced(writer: &Writer<'_>, has_witness: bool) -> Result {
         // Another device can still send the whole list.
         writer.remove_setting(COMPLETE)?;
     }
-    match has_witness && !is_left_to_user {
-        true => confirm_groups(writer),
-        false => writer.private().recipients_changed(),
-    }
+    writer.private().recipients_changed()
 }
 
 /// The user has stopped waiting. Friends stay unconfirmed.
 pub(crate) fn user_resumed(writer: &Writer<'_>) -> Result {
     search_ended(writer)?;
-    confirm_groups(writer)
-}
-
-/// The rosters of groups count as they are.
-pub(crate) fn confirm_groups(writer: &Writer<'_>) -> Result {
-    writer.remove_setting(GROUPS)?;
     writer.private().recipients_changed()
 }
 

@@ -6,7 +6,8 @@ use ourspace_protocol::{
     hash::sha256,
     host::{
         Blob, MESSAGE_BYTES,
-        alerts::{CommunityRule, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
+        alerts::{CommunityRule, MAX_SENDER_KEYS, Mute, Rules},
+        community::MAX_GROUPS,
     },
     tox::Peer,
 };
@@ -18,7 +19,7 @@ use crate::{
     communities::membership::{Membership, NotificationLevel},
     hosting::alerts::TOPIC,
     identity::Identity,
-    messages::{conversation::Conversation, groups::Group, hints},
+    messages::{conversation::Conversation, hints},
     people::moderation::block_lists::{self, Subject},
 };
 
@@ -76,7 +77,8 @@ impl Outline {
             };
             rules.mutes.push((mute, ends));
         }
-        for one in Membership::all(private)? {
+        let memberships = Membership::all(private)?;
+        for one in memberships.iter().filter(|one| !one.shared.is_group) {
             let level = one.shared.notifications;
             rules
                 .communities
@@ -96,10 +98,10 @@ impl Outline {
                     .map(|one| one.peer),
             );
             conversations.extend(
-                Group::all(private)?
+                memberships
                     .iter()
-                    .filter(|group| group.has(own))
-                    .map(|group| group.id.peer()),
+                    .filter(|one| one.shared.is_group)
+                    .map(|one| one.id.peer()),
             );
             for muted in Conversation::all(private)?
                 .iter()
@@ -151,7 +153,7 @@ impl Outline {
                     rules.senders.insert(account, keys.collect());
                 }
                 Peer::Account(_) | Peer::Tox(_) => {}
-                Peer::Group(_) => rules.groups.extend(keys),
+                Peer::Group(id) => rules.groups.push(Blob(id.into())),
             }
         }
         rules.groups.truncate(MAX_GROUPS);

@@ -103,9 +103,7 @@ impl Host {
             None if response.full => HostState::Full,
             None if lacks_media => HostState::Syncing,
             None if has_undelivered(reader, own)? => HostState::Undelivered,
-            None if link_client::has_unsent(reader.private()?, own, &self.peer)? => {
-                HostState::Syncing
-            }
+            None if link_client::has_unsent(reader.private()?, &self.peer)? => HostState::Syncing,
             None if progress::has_rejected(reader.private()?, &self.peer)? => {
                 HostState::Undelivered
             }
@@ -226,7 +224,10 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
         .map_or(0, |head| head.record().timestamp);
     let schedule: BTreeMap<ItemId, Millis> = reader.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
     Ok(crate::people::friends::outbox::has_unsent(private)?
-        || private.has_unsent_entry()?
+        || private
+            .outbox_recipients()?
+            .iter()
+            .any(|peer| matches!(peer, Peer::Group(_)))
         || private.has_pending_file()?
         || private.has_pending_copy()?
         || !private.held_messages()?.is_empty()

@@ -9,7 +9,7 @@ use std::{
 
 use ourspace_e2ee::{
     Key, call, chat,
-    community::{Entry as CommunityEntry, Hint},
+    community::{Body, Entry as CommunityEntry, Hint},
     envelope,
 };
 use ourspace_protocol::{
@@ -18,8 +18,8 @@ use ourspace_protocol::{
     feed::model::{Item, Kind},
     host::{
         Blob,
-        alerts::{MAX_BROWSERS, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
-        community::MAX_COMMUNITIES,
+        alerts::{MAX_BROWSERS, MAX_SENDER_KEYS, Mute, Rules},
+        community::{MAX_COMMUNITIES, MAX_GROUPS},
     },
     notice::Reason,
     time::Millis,
@@ -157,27 +157,43 @@ impl Listener {
             && !self.rules.mutes.iter().any(is_muted)
     }
 
+    /// `None` if an entry of a community or a group causes no alert for this device.
+    fn subject_of_entry(&self, entry: &CommunityEntry, now: Millis) -> Option<Subject> {
+        let Body::SealedMessage(header) = entry.content.body else {
+            return self
+                .wants_entry(entry, now)
+                .then_some(Subject::Notification(entry.author));
+        };
+        let id = entry.content.community.0;
+        let is_wanted = !header.event
+            && self.rules.groups.iter().any(|one| one.0 == id)
+            && !self
+                .rules
+                .mutes
+                .contains(&(Mute::Block(entry.author), None));
+        is_wanted.then(|| Subject::Message {
+            sender: Some(entry.author),
+            group: Some(tag(&id)),
+        })
+    }
+
     /// `None` if an envelope causes no alert for this device.
     fn subject_of(&self, sender: Account, payload: &[u8]) -> Option<Subject> {
         let has_hint = |key: &Blob| {
             let key = key.0.as_array();
             key.is_some_and(|key| envelope::find_slot(payload, &Key(*key)).is_some())
         };
-        let mut direct = self.rules.senders.get(&sender).into_iter().flatten();
+        let direct = self.rules.senders.get(&sender).into_iter().flatten();
         let is_call = direct.clone().any(|key| {
             let key = key.0.as_array().map(|key| call::hint_key(&Key(*key)));
             key.is_some_and(|key| envelope::find_slot(payload, &key).is_some())
         });
-        let group = match direct.any(has_hint) {
-            true => None,
-            false => Some(tag(&self.rules.groups.iter().find(|key| has_hint(key))?.0)),
-        };
         let is_blocked = self.rules.mutes.contains(&(Mute::Block(sender), None));
-        (!is_blocked).then_some(match is_call {
+        (!is_blocked && direct.clone().any(has_hint)).then_some(match is_call {
             true => Subject::Call(sender),
             false => Subject::Message {
                 sender: Some(sender),
-                group,
+                group: None,
             },
         })
     }
@@ -250,11 +266,9 @@ pub(crate) fn check_community(
 ) -> Result<(), StoreError> {
     for user in writer.private().community_users(row)? {
         for listener in listeners(writer.private(), user)? {
-            if let Some(entry) = new
-                .iter()
-                .find(|one| one.author != user && listener.wants_entry(one, now))
-            {
-                listener.enqueue(writer, user, &Subject::Notification(entry.author), now)?;
+            let mut others = new.iter().filter(|one| one.author != user);
+            if let Some(subject) = others.find_map(|one| listener.subject_of_entry(one, now)) {
+                listener.enqueue(writer, user, &subject, now)?;
             }
         }
     }

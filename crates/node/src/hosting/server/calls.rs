@@ -1,18 +1,16 @@
 //! A mirror's answers to calls (spec 15.15).
 
-use std::collections::BTreeMap;
-
 use ourspace_protocol::{
     account::Account,
     grant::Grant,
     host::{
         Blob, Refusal,
         call::{AnonymousCall, Reply},
-        invitation::{Denial, LinkId, MAX_WATCHED, Offer, Version, Watch},
+        invitation::{Denial, LinkId, MAX_WATCHED, Offer, Version},
     },
     time::Millis,
 };
-use ourspace_store::{Reader, StoreError};
+use ourspace_store::{Private, Reader, StoreError};
 
 use super::{
     front_page, links,
@@ -20,37 +18,17 @@ use super::{
 };
 use crate::{home::Home, hosting::HostError};
 
-/// The reply to each watch that has a changed link. Each link is read once.
-pub(crate) fn changed(
-    home: &Home,
-    watches: &[Vec<Watch>],
-) -> Result<Vec<Option<Reply>>, StoreError> {
-    let reader = home.store().read()?;
-    let mut versions: BTreeMap<LinkId, Version> = BTreeMap::new();
-    let mut replies = Vec::new();
-    for watched in watches {
-        let mut changed = Vec::new();
-        for one in watched.iter().take(MAX_WATCHED) {
-            let version = match versions.get(&one.id) {
-                Some(version) => *version,
-                None => links::version(reader.private()?, &one.id)?,
-            };
-            versions.insert(one.id, version);
-            changed.extend(one.is_behind(version).then_some((one.id, version)));
-        }
-        replies.push((!changed.is_empty()).then_some(Reply::Versions(changed)));
-    }
-    Ok(replies)
+/// The version of each of some links.
+pub(crate) fn versions(private: Private<'_>, ids: &[LinkId]) -> Result<Vec<Version>, StoreError> {
+    ids.iter()
+        .take(MAX_WATCHED)
+        .map(|id| links::version(private, id))
+        .collect()
 }
 
-/// Answers a call at once. The daemon holds back a watch until it has [`changed`].
 pub(crate) fn answer(home: &Home, call: AnonymousCall) -> Result<Reply, HostError> {
     Ok(match call {
         AnonymousCall::Sync(sync) => links::sync(home, &sync)?,
-        AnonymousCall::Watch(watched) => {
-            let reply = changed(home, &[watched])?.pop().flatten();
-            reply.unwrap_or(Reply::Versions(Vec::new()))
-        }
         AnonymousCall::Directory {} => Reply::Users(front_page::directory(&home.store().read()?)?),
         AnonymousCall::Handle(handle) => {
             let user = front_page::user_with(&home.store().read()?, &handle)?;

@@ -4,7 +4,7 @@ use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{
     account::Account,
     dag::{Cid, Codec},
-    host::community::{CommunityId, MAX_COMMUNITIES},
+    host::community::{CommunityId, MAX_COMMUNITIES, MAX_GROUPS},
 };
 use ourspace_store::{CommunityRow, StoreError, Writer};
 
@@ -26,7 +26,7 @@ pub(crate) fn keep(
     wanted: &[CommunityId],
 ) -> Result<(), StoreError> {
     let private = writer.private();
-    for id in wanted.iter().take(MAX_COMMUNITIES) {
+    for id in wanted.iter().take(MAX_COMMUNITIES + MAX_GROUPS) {
         if writer.denies(&cid_of(GroupId(*id)))? {
             continue;
         }
@@ -85,4 +85,14 @@ pub(crate) fn has_space(home: &Home, row: &CommunityRow) -> Result<bool, StoreEr
         }
     }
     Ok(false)
+}
+
+/// Whether a large file fits in its sender's quota. Only a user has one.
+pub(crate) fn fits_quota(home: &Home, sender: Account, size: u64) -> Result<bool, StoreError> {
+    let reader = home.store().read()?;
+    let Some(user) = reader.setting::<User>(&key(sender))? else {
+        return Ok(false);
+    };
+    let usage = quota::usage(home, reader.private()?, &user)?;
+    Ok(usage.media + size <= usage.media_limit())
 }

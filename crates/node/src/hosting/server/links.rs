@@ -1,6 +1,6 @@
-//! A mirror's part in invitation links: it counts their uses, and keeps each one's encrypted log (spec 15.16).
+//! A mirror's part in invitation links: it keeps their short forms, and admits guests and applicants (spec 15.16).
 //!
-//! It can read neither a link nor its log, and cannot sign a join. Members check every record themselves.
+//! It cannot read a link.
 
 use ourspace_protocol::{
     account::Account,
@@ -10,7 +10,7 @@ use ourspace_protocol::{
         call::Reply,
         invitation::{
             Applicant, Denial, GRACE_PERIOD, LinkId, Log, MAX_APPLICANTS, MAX_LIFETIME, MAX_USES,
-            NOTE_BYTES, Offer, PAGE_BYTES, Preview, SEALED_BYTES, Sync, Version,
+            NOTE_BYTES, Offer, Preview, SEALED_BYTES, Sync, Version,
         },
     },
     limits::CLOCK_SKEW,
@@ -23,11 +23,6 @@ use crate::{home::Home, hosting::HostError, people::links::parse_id};
 
 /// The most links of one user. Those that admit nobody any more make room for new ones.
 const MAX_LINKS: usize = 200;
-/// The largest log, and the most bytes in all logs of one user.
-const LOG_BYTES: u64 = 4_000_000;
-const USER_LOG_BYTES: u64 = 32_000_000;
-/// The sizes that an encrypted operation can have.
-const RECORD_BYTES: std::ops::RangeInclusive<usize> = 200..=20_000;
 /// Beyond this, the oldest declined account may ask again.
 const MAX_DECLINED: usize = 500;
 
@@ -38,7 +33,7 @@ pub(super) struct HostedLink {
     pub(super) offer: Offer,
     version: Version,
     is_closed: bool,
-    capacity: Option<u32>,
+
     admitted: Vec<Account>,
     /// The admitted accounts that have become users through this link. One who was removed cannot do so again.
     guests: Vec<Account>,
@@ -56,7 +51,7 @@ impl HostedLink {
                 requests: 1,
             },
             is_closed: false,
-            capacity: None,
+
             admitted: Vec::new(),
             guests: Vec::new(),
             applicants: Vec::new(),
@@ -76,11 +71,11 @@ impl HostedLink {
     /// Why it admits nobody new.
     fn denial(&self, now: Millis) -> Option<Denial> {
         let used = u32::try_from(self.admitted.len()).unwrap_or(u32::MAX);
-        match self.capacity {
+        match () {
             _ if self.is_closed => Some(Denial::Revoked),
             _ if now > self.offer.expires => Some(Denial::Expired),
             _ if used >= self.offer.uses => Some(Denial::UsedUp),
-            Some(capacity) if used >= capacity => Some(Denial::GroupFull),
+
             _ => None,
         }
     }
@@ -134,14 +129,9 @@ impl HostedLink {
         self.applicants.clear();
     }
 
-    /// Applies all of a sync but its records.
-    fn apply(&mut self, sync: &Sync, count: u32) {
+    fn apply(&mut self, sync: &Sync) {
         for (account, is_admitted) in sync.decide.iter().take(MAX_USES as usize) {
             self.decide(*account, *is_admitted);
-        }
-        // Only a device that has read the whole log knows how many members the group has.
-        if sync.from == count {
-            self.capacity = sync.capacity.or(self.capacity);
         }
         if sync.close {
             self.close();
@@ -167,8 +157,7 @@ pub(super) fn offer(
     }
     let all = private.hosted_links::<HostedLink>(issuer)?;
     if all.len() >= MAX_LINKS {
-        let is_spent =
-            |one: &&HostedLink| !matches!(one.denial(now), None | Some(Denial::GroupFull));
+        let is_spent = |one: &&HostedLink| one.denial(now).is_some();
         let oldest = all.iter().find(is_spent).ok_or(Refusal::Quota)?;
         private.remove_hosted_link(&oldest.offer.id)?;
     }
@@ -190,11 +179,8 @@ pub(super) fn enter(
         let mut link = old.clone();
         let is_waiting = link.applicants.iter().any(|one| one.account == account);
         let reply = match link.admit(account, now) {
-            Ok(true) => Reply::Admitted {
-                token: link.offer.token,
-            },
-            // A member may leave before the decision.
-            Ok(false) | Err(Denial::GroupFull) if is_waiting => Reply::Pending(link.version),
+            Ok(true) => Reply::Admitted,
+            Ok(false) if is_waiting => Reply::Pending(link.version),
             Err(denial) => Reply::Denied(denial),
             Ok(false) if note.0.len() > NOTE_BYTES => return Err(Refusal::Other.into()),
             Ok(false) if link.applicants.len() >= MAX_APPLICANTS => {
@@ -229,56 +215,32 @@ fn authorized(private: Private<'_>, sync: &Sync) -> Result<Option<HostedLink>, S
     Ok(HostedLink::load(private, &sync.id)?.filter(is_authorized))
 }
 
-fn changes_anything(private: Private<'_>, sync: &Sync) -> Result<bool, StoreError> {
-    let Some(old) = authorized(private, sync)? else {
-        return Ok(false);
-    };
-    let mut link = old.clone();
-    link.apply(sync, private.count_link_records(&sync.id)?);
-    let mut is_changed = link != old;
-    for record in &sync.append {
-        is_changed |= !private.has_link_record(&sync.id, &record.0)?;
-    }
-    Ok(is_changed)
-}
-
-fn change(private: Private<'_>, sync: &Sync) -> Result<(), StoreError> {
-    let Some(mut link) = authorized(private, sync)? else {
-        return Ok(());
-    };
-    link.apply(sync, private.count_link_records(&sync.id)?);
-    let (own, all) = private.link_log_sizes(&sync.id)?;
-    let mut has_grown = false;
-    if own < LOG_BYTES && all < USER_LOG_BYTES {
-        for Blob(record) in &sync.append {
-            has_grown |= RECORD_BYTES.contains(&record.len())
-                && private.append_link_record(&sync.id, record)?;
-        }
-    } else if !sync.append.is_empty() {
-        // The members would not hear of further joins.
-        link.close();
-    }
-    link.version.log += u32::from(has_grown);
-    link.save(private)
+/// The link after a sync, if that changes it.
+fn changed(private: Private<'_>, sync: &Sync) -> Result<Option<HostedLink>, StoreError> {
+    Ok(authorized(private, sync)?.and_then(|old| {
+        let mut link = old.clone();
+        link.apply(sync);
+        (link != old).then_some(link)
+    }))
 }
 
 /// Applies a device's changes to a link, and returns its state.
 pub(super) fn sync(home: &Home, sync: &Sync) -> Result<Reply, HostError> {
-    if changes_anything(home.store().read()?.private()?, sync)? {
-        home.store()
-            .write(|writer| change(writer.private(), sync))?;
+    if changed(home.store().read()?.private()?, sync)?.is_some() {
+        home.store().write(|writer| {
+            changed(writer.private(), sync)?.map_or(Ok(()), |link| link.save(writer.private()))
+        })?;
     }
     let reader = home.store().read()?;
     let private = reader.private()?;
     let Some(link) = authorized(private, sync)? else {
         return Ok(Reply::Denied(Denial::NotFound));
     };
-    let records = private.link_records(&sync.id, sync.from, PAGE_BYTES)?;
+
     Ok(Reply::Log(Log {
         version: link.version,
         is_closed: link.is_closed,
-        count: private.count_link_records(&sync.id)?,
-        records: records.into_iter().map(Blob).collect(),
+
         admitted: link.admitted,
         applicants: match sync.applicants {
             true => link.applicants,

@@ -24,7 +24,8 @@ fn add_up(
     let mut usage = Usage {
         quota: user.quota,
         backups: Backups::of(home, user.account).bytes(),
-        other_text: private.community_share(user.account)?,
+        other_text: private.community_share(user.account)?
+            + private.large_file_bytes(user.account)?,
         ..Usage::default()
     };
     for &(feed, text, media) in sizes {

@@ -13,7 +13,6 @@ use super::state::{ChatState, Group};
 use crate::{
     identity::successors,
     messages::readers,
-    people::links::AcceptedLink,
     reading::read::{self, ReadError},
 };
 
@@ -70,7 +69,7 @@ pub struct ChatMember {
     pub admin: bool,
     /// False while they are only invited.
     pub joined: bool,
-    /// Whether they have to upgrade OurSpace before they can join.
+    /// Whether they have to upgrade OurSpace before they get messages.
     pub needs_update: bool,
 }
 
@@ -128,52 +127,55 @@ impl ChatView {
         now: Millis,
         group: &Group,
     ) -> Result<Self, ReadError> {
-        let roster = &group.roster;
-        // The heir of an ownerless group is shown as its owner, even before their device has signed the claim.
-        let owner = roster
-            .heir()
-            .filter(|_| roster.is_ownerless())
-            .or(roster.owner);
-        let moved = successors::all(reader.private()?)?
-            .into_iter()
-            .filter(|one| {
-                one.is_suspended()
-                    && (group.has(one.account) || roster.retired.contains(&one.account))
-                    && one.successor.is_none_or(|new| !roster.known.contains(&new))
-            });
+        let private = reader.private()?;
+        let moved = successors::all(private)?.into_iter().filter(|one| {
+            one.is_suspended()
+                && (group.members.contains_key(&one.account)
+                    || group.retired.contains(&one.account))
+                && one
+                    .successor
+                    .is_none_or(|new| !group.members.contains_key(&new))
+        });
         let mut members = Vec::new();
-        for (&account, one) in &roster.members {
+        for (&account, one) in group
+            .members
+            .iter()
+            .filter(|(account, _)| !group.leaving.contains(account))
+        {
             members.push(ChatMember {
                 account,
                 display_name: read::name(reader, account)?,
-                admin: roster.is_admin(account) || owner == Some(account),
-                joined: one.joined,
-                needs_update: !one.joined && readers::is_outdated(reader.private()?, account, now)?,
+                admin: one.is_admin,
+                joined: one.has_joined,
+                needs_update: account != own
+                    && one.awaited.is_some()
+                    && (one.has_joined || readers::is_outdated(private, account, now)?),
             });
         }
-        let link = match group.has(own) {
-            true => None,
-            false => AcceptedLink::of_group(reader.private()?, group.id)?,
-        };
+        let inviter = group.invitation.as_ref().map(|one| one.from);
         Ok(Self {
-            description: clean::text(group.description()),
-            awaits_approval: group.state(own) == ChatState::Joined
-                && link.as_ref().is_some_and(|link| link.awaits_approval),
-            refusal: link.and_then(|link| link.denial),
             id: group.id.peer(),
-            name: group.name().to_owned(),
+            name: group.name.clone(),
+            description: clean::text(&group.description),
             state: group.state(own),
-            owner,
+            owner: group.owner,
+            invited_by: group
+                .members
+                .get(&own)
+                .and_then(|one| one.by)
+                .or(inviter)
+                .filter(|by| *by != own),
+            picture: !group.picture.0.is_empty(),
+            members,
             moved: moved
                 .map(|one| MovedMember {
                     account: one.account,
                     successor: one.successor,
                 })
                 .collect(),
-            other_handover: roster.rival.filter(|one| roster.is_admin(*one)),
-            invited_by: group.inviter(own).filter(|by| *by != own),
-            picture: roster.picture.is_some_and(|(_, is_set)| is_set),
-            members,
+            other_handover: group.rival,
+            awaits_approval: group.awaits_approval,
+            refusal: group.refusal,
         })
     }
 }

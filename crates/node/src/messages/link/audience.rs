@@ -18,7 +18,7 @@ const MAX_DOWNLOADS: usize = 1_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::messages) enum ToxAudience {
-    /// All contacts and members of groups.
+    /// All contacts.
     All,
     /// Friends, contacts that the user has added, and these conversations, in which the user has sent or asked
     /// for a file that only Tox carries.

@@ -1,7 +1,5 @@
 //! What the outbox should hold: items, grouped by the devices that read them.
 
-mod groups;
-
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -11,25 +9,21 @@ use ourspace_e2ee::{
     call::Signal,
     chat::{Batch, MessageId, SMALL_FILE},
     file::encrypted_size,
-    group::{GroupId, Have, Payload, Update},
     message::More,
 };
 use ourspace_protocol::{
-    account::Account,
-    carrier::Detached,
-    hash::sha256,
-    time::Millis,
-    tox::{Peer, ToxKey},
+    account::Account, carrier::Detached, hash::sha256, time::Millis, tox::Peer,
 };
-use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage, Writer};
+use ourspace_store::{Delivery, Private, StoreError, StoredMessage, Writer};
 
-use super::{RETENTION, queue_cache::QueueCache};
-use crate::home::{catch_up::CatchUp, copies};
-use crate::messages::{
-    conversation::Conversation,
-    groups::Group,
-    history,
-    readers::{Here, Reader},
+use super::RETENTION;
+use crate::{
+    home::copies,
+    messages::{
+        conversation::Conversation,
+        history,
+        readers::{Here, Reader},
+    },
 };
 
 /// How long Tox has to deliver a message to a connected device.
@@ -44,8 +38,7 @@ pub(super) enum Part {
     Ack(MessageId),
     Direct(Box<StoredMessage>),
     Conversation(Conversation),
-    Entry(GroupId, MessageId),
-    Have(GroupId, Have),
+
     Call(Box<Outgoing>),
 }
 
@@ -62,13 +55,8 @@ pub(in crate::messages) struct Outgoing {
 pub(super) struct Item {
     /// Identifies its content and its recipient.
     pub(super) key: u64,
-    /// About the size of its JSON. It is 0 for an entry that has disappeared from this device, whose
-    /// envelope stays for the members who are offline.
+    /// About the size of its JSON.
     pub(super) size: usize,
-    /// For a disappearing entry, the devices that have it.
-    pub(super) receipts: Option<Vec<Account>>,
-    /// The accounts for whose devices it is not encrypted again.
-    pub(super) optional: Vec<Account>,
     queued: Millis,
     part: Part,
 }
@@ -85,7 +73,6 @@ pub(super) struct Plan {
     pub(super) fingerprint: Option<[u8; 32]>,
     /// When the time alone changes it.
     pub(super) deadline: Option<Millis>,
-    pub(super) queues: QueueCache,
 }
 
 /// A short hash for this device's own bookkeeping.
@@ -98,14 +85,10 @@ pub(super) fn tag(parts: &[&[u8]]) -> u64 {
     )
 }
 
-/// The key of the item that sends a stored message to its conversation.
-pub(super) fn key_of(message: StoredMessage, own: Account) -> u64 {
-    match message.peer {
-        Peer::Account(to) => Item::new(Part::Direct(Box::new(message)), to, 0, 0).key,
-        Peer::Group(id) | Peer::Tox(ToxKey(id)) => {
-            Item::new(Part::Entry(GroupId(id), message.id), own, 0, 0).key
-        }
-    }
+/// The key of the item that sends a direct message to its conversation.
+pub(super) fn key_of(message: StoredMessage) -> Option<u64> {
+    let to = message.peer.account()?;
+    Some(Item::new(Part::Direct(Box::new(message)), to, 0, 0).key)
 }
 
 impl Item {
@@ -113,7 +96,7 @@ impl Item {
         let key = match &part {
             Part::Ack(id) => tag(&[b"ack", &to.0, &id.0]),
             Part::Direct(one) => tag(&[b"direct", &to.0, &one.id.0]),
-            Part::Entry(_, id) => tag(&[b"entry", &to.0, &id.0]),
+
             Part::Conversation(one) => tag(&[
                 one.peer.as_bytes(),
                 &serde_json::to_vec(&(one.shared, &one.read)).unwrap_or_default(),
@@ -122,15 +105,11 @@ impl Item {
                 b"call",
                 &serde_json::to_vec(&one.signal).unwrap_or_default(),
             ]),
-            Part::Have(group, have) => {
-                tag(&[&group.0, &serde_json::to_vec(have).unwrap_or_default()])
-            }
         };
         Self {
             key,
             size,
-            receipts: None,
-            optional: Vec::new(),
+
             queued,
             part,
         }
@@ -142,12 +121,6 @@ impl Item {
             Part::Call(one) if one.alerts => Some(one.to),
             _ => None,
         }
-    }
-
-    pub(super) fn has_reached(&self, reader: &Reader) -> bool {
-        self.receipts
-            .as_ref()
-            .is_some_and(|all| all.contains(&reader.device))
     }
 
     /// Adds it to the content of an envelope.
@@ -166,51 +139,33 @@ impl Item {
                 more.read
                     .extend((!one.read.is_empty()).then(|| (one.peer, one.read.clone())));
             }
-            Part::Entry(group, id) => match (
-                more.groups.iter_mut().find(|one| one.group == *group),
-                private.entry_payload(*id)?.map(Payload),
-            ) {
-                (Some(update), payload) => update.entries.extend(payload),
-                (None, payload) => more.groups.push(Update {
-                    group: *group,
-                    entries: Vec::from_iter(payload),
-                    ..Update::default()
-                }),
-            },
-            Part::Have(group, have) => more.groups.push(Update {
-                group: *group,
-                have: Some(have.clone()),
-                ..Update::default()
-            }),
         }
         Ok(())
     }
 
-    pub(super) fn message(
-        &self,
-        private: Private<'_>,
-    ) -> Result<Option<StoredMessage>, StoreError> {
+    pub(super) fn message(&self) -> Option<&StoredMessage> {
         match &self.part {
-            Part::Direct(message) => Ok(Some((**message).clone())),
-            Part::Entry(group, id) => private.message(group.peer(), *id),
-            _ => Ok(None),
+            Part::Direct(message) => Some(message),
+            _ => None,
         }
     }
 
     /// The ciphertext that mirrors should store with it.
     pub(super) fn file(&self, private: Private<'_>) -> Result<Option<Detached>, StoreError> {
-        let body = self
-            .message(private)?
-            .map_or(MessageBody::Text, |one| one.body);
-        Ok(match history::shared_file(&body) {
-            Some(file) if file.size <= SMALL_FILE && private.has_file(file.secret.cid)? => {
-                Some(Detached {
-                    cid: file.secret.cid,
-                    size: encrypted_size(file.size),
-                })
-            }
-            _ => None,
-        })
+        Ok(
+            match self
+                .message()
+                .and_then(|one| history::shared_file(&one.body))
+            {
+                Some(file) if file.size <= SMALL_FILE && private.has_file(file.secret.cid)? => {
+                    Some(Detached {
+                        cid: file.secret.cid,
+                        size: encrypted_size(file.size),
+                    })
+                }
+                _ => None,
+            },
+        )
     }
 }
 
@@ -240,11 +195,9 @@ impl Plan {
         clock: Millis,
         connected: &BTreeSet<Account>,
         signals: &[Outgoing],
-        queues: QueueCache,
     ) -> Result<Self, StoreError> {
         let mut plan = Self {
             clock,
-            queues,
             ..Self::default()
         };
         for one in signals {
@@ -266,9 +219,7 @@ impl Plan {
         for (to, acks) in acks {
             plan.add_direct(private, here, to, acks, connected)?;
         }
-        for group in Group::all(private)? {
-            plan.add_group(private, here, &group, connected)?;
-        }
+
         plan.truncate(here.own);
         let mut state = Vec::new();
         for (readers, items) in &plan.channels {
@@ -280,21 +231,9 @@ impl Plan {
                         .chain(one.prekey.serial.to_be_bytes()),
                 );
             }
-            let accounts = BTreeSet::from_iter(readers.iter().map(|one| one.account));
-            for item in items {
-                let optional = item.optional.iter().filter(|one| accounts.contains(one));
-                state.extend((item.key ^ optional.count() as u64).to_be_bytes());
-            }
-            state.extend(
-                items
-                    .iter()
-                    .flat_map(|one| &one.receipts)
-                    .flat_map(|all| all.len().to_be_bytes()),
-            );
+            state.extend(items.iter().flat_map(|item| item.key.to_be_bytes()));
         }
         if !state.is_empty() {
-            // A disappearing message has the same key while it waits for the roster, but no envelope yet.
-            state.push(CatchUp::of(private).may_send_to_groups()?.into());
             plan.fingerprint = Some(sha256(
                 &[
                     &state[..],
@@ -309,14 +248,10 @@ impl Plan {
     }
 
     fn add(&mut self, readers: &[Reader], item: Item) {
-        self.add_all(readers, vec![item]);
-    }
-
-    fn add_all(&mut self, readers: &[Reader], new: Vec<Item>) {
         match self.channels.get_mut(readers) {
-            Some(items) => items.extend(new),
-            None if readers.is_empty() || new.is_empty() => {}
-            None => self.channels.extend([(readers.to_vec(), new)]),
+            Some(items) => items.push(item),
+            None if readers.is_empty() => {}
+            None => self.channels.extend([(readers.to_vec(), vec![item])]),
         }
     }
 
@@ -392,8 +327,7 @@ impl Plan {
             let share = budget.checked_div(count.saturating_sub(at));
             let mut used = 0;
             items.retain(|item| {
-                // A disappearing entry cannot wait for its turn.
-                let fits = item.receipts.is_some() || share.is_some_and(|share| used <= share);
+                let fits = share.is_some_and(|share| used <= share);
                 match &item.part {
                     _ if fits => used += item.size,
                     Part::Direct(one)
@@ -427,10 +361,8 @@ impl Plan {
             .flat_map(|(_, items)| items)
             .filter(|one| published.contains(&one.key))
         {
-            let is_sent =
-                matches!(&item.part, Part::Direct(one) if one.status != Delivery::Waiting);
-            if !is_sent && let Some(message) = item.message(private)? {
-                crate::messages::unmirrored::mark_sent(writer, &message)?;
+            if let Some(message) = item.message().filter(|one| one.status == Delivery::Waiting) {
+                crate::messages::unmirrored::mark_sent(writer, message)?;
             }
         }
         self.displaced

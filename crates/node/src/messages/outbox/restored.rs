@@ -29,7 +29,7 @@ pub(super) fn withdraw_held(session: &mut Session<'_>) -> Result<(), FriendError
     let held: BTreeSet<u64> = private
         .held_messages()?
         .into_iter()
-        .map(|one| key_of(one, own))
+        .filter_map(key_of)
         .collect();
     for grant in private.grants(own)? {
         let device = grant.get().grant.device;

@@ -10,7 +10,6 @@ use ourspace_protocol::carrier::Carrier;
 use ourspace_store::StoreError;
 
 use super::{
-    disappearing::Due,
     plan::{Item, Plan},
     slots::{MAX_SLOTS, Outbox, Slot, reader_tag},
 };
@@ -28,22 +27,17 @@ const MAX_SMALL: usize = 48;
 pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u64>, FriendError> {
     let mut outbox = Outbox::load(session)?;
     outbox.inherit()?;
-    outbox.drop_outdated(plan)?;
+    outbox.drop_outdated(plan);
     let placed = BTreeSet::from_iter(outbox.slots.values().flat_map(|one| one.items.clone()));
     let mut published = BTreeSet::new();
     for (readers, items) in &plan.channels {
-        let new = items
-            .iter()
-            .filter(|one| one.size > 0 && !placed.contains(&one.key));
-        for (items, size) in outbox.split(new.clone().filter(|one| one.receipts.is_none()))? {
+        let new = items.iter().filter(|one| !placed.contains(&one.key));
+        for (items, size) in outbox.split(new)? {
             // The envelope may need carriers for pair keys too.
             if outbox.slots.len() + readers.len().div_ceil(pair::MAX_ENTRIES) < MAX_SLOTS {
                 outbox.add(readers, &items, size < ENVELOPE_BYTES / 2)?;
                 published.extend(items.iter().map(|one| one.key));
             }
-        }
-        for item in new.filter(|one| one.receipts.is_some()).rev() {
-            published.extend(outbox.add_disappearing(readers, item)?.then_some(item.key));
         }
     }
     outbox.commit()?;
@@ -51,7 +45,7 @@ pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u
 }
 
 impl Outbox<'_, '_> {
-    fn drop_outdated(&mut self, plan: &Plan) -> Result<(), FriendError> {
+    fn drop_outdated(&mut self, plan: &Plan) {
         let readers: Vec<Vec<_>> = plan
             .channels
             .keys()
@@ -59,24 +53,20 @@ impl Outbox<'_, '_> {
             .collect();
         let channels = plan.channels.values().zip(&readers);
         let due: BTreeMap<_, _> = channels
-            .flat_map(|(items, readers)| {
-                items
-                    .iter()
-                    .map(move |item| (item.key, Due { item, readers }))
-            })
+            .flat_map(|(items, readers)| items.iter().map(move |item| (item.key, readers)))
             .collect();
         self.slots.retain(|_, slot| match slot.inherited_until {
             Some(until) if self.session.now < until => true,
             _ if slot.epoch != self.epoch => false,
-            _ => {
-                !slot.positions.is_empty()
-                    || slot
-                        .items
+            _ => slot.items.iter().all(|key| {
+                due.get(key).is_some_and(|readers| {
+                    readers
                         .iter()
-                        .all(|key| due.get(key).is_some_and(|one| one.stays_in(slot)))
-            }
+                        .all(|(tag, one)| slot.serial(*tag, one).is_some())
+                })
+            }),
         });
-        self.prune_disappearing(&due)?;
+
         if self.slots.values().filter(|one| one.is_small).count() > plan.channels.len() + MAX_SMALL
         {
             self.slots.retain(|_, one| !one.is_small);
@@ -89,7 +79,6 @@ impl Outbox<'_, '_> {
         self.slots.retain(|_, one| {
             one.inherited_until > Some(self.session.now) || seeds.contains(&one.seed)
         });
-        Ok(())
     }
 
     /// Divides items among envelopes, each with the size of its JSON.

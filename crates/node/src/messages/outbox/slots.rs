@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{Invalid, Key, chat, envelope, message::Message, pair, prekey};
-use ourspace_protocol::tox::Peer;
 use ourspace_protocol::{
     account::Account,
     carrier::{Carrier, Detached},
     feed::model::ItemId,
     time::Millis,
+    tox::Peer,
 };
 use ourspace_store::{Delivery, Private, StoreError, StoredMessage, Writer};
 use serde::{Deserialize, Serialize};
@@ -35,10 +35,6 @@ pub(crate) struct Slot {
     pub(super) readers: BTreeMap<u64, u64>,
     pub(super) items: Vec<u64>,
     pub(super) is_small: bool,
-    /// If its items disappear, each has an envelope of its own, with its readers at these positions.
-    pub(super) positions: Vec<BTreeMap<u64, usize>>,
-    /// Whether more such envelopes may be added.
-    pub(super) is_open: bool,
     /// Identifies its payload.
     pub(crate) payload: u64,
     /// Set if another copy of this data directory has written it. It stays as it is until then.
@@ -260,12 +256,12 @@ impl<'s, 'a> Outbox<'s, 'a> {
         };
         let mut peers = BTreeSet::new();
         for item in items {
-            let is_new = |one: &StoredMessage| {
+            let is_new = |one: &&StoredMessage| {
                 one.outgoing
                     && !one.text.is_empty()
                     && (one.status == Delivery::Waiting || one.date.abs_diff(now) < HINT_AGE)
             };
-            peers.extend(item.message(private)?.filter(is_new).map(|one| one.peer));
+            peers.extend(item.message().filter(is_new).map(|one| one.peer));
         }
         let callee = items.iter().find_map(|one| one.callee()).map(Peer::Account);
         // The mirror looks for a call's hint only in an envelope that has the conversation's.

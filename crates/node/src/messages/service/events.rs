@@ -2,7 +2,6 @@
 
 use ourspace_e2ee::{
     chat::Batch,
-    group::Update,
     message::{More, Packet},
 };
 use ourspace_protocol::{
@@ -13,13 +12,7 @@ use ourspace_protocol::{
 use ourspace_store::{Contact, ContactState, Delivery, StoreError};
 
 use super::Service;
-use crate::messages::{
-    MessageError, ToxState, contacts,
-    groups::{Group, exchange},
-    history,
-    link::Connection,
-    outbox::Here,
-};
+use crate::messages::{MessageError, ToxState, contacts, history, link::Connection, outbox::Here};
 
 impl Service<'_> {
     pub(super) fn handle(&mut self, event: ToxEvent) -> Result<(), MessageError> {
@@ -160,41 +153,11 @@ impl Service<'_> {
             )?;
         }
         self.due.next_files = 0;
-        packet
-            .more
-            .groups
-            .iter()
-            .try_for_each(|update| self.group_update(key, update))?;
+
         match packet.chat == Batch::default() && packet.more.events.is_empty() {
             true => Ok(()),
             false => self.batch(key, packet.account, &packet.chat, &packet.more),
         }
-    }
-
-    fn group_update(&self, key: ToxKey, update: &Update) -> Result<(), StoreError> {
-        let Some(sender) = self.link.device_of(key) else {
-            return Ok(());
-        };
-        let has_new = !update.entries.is_empty()
-            && self
-                .home
-                .store()
-                .write(|writer| exchange::receive(writer, self.here, sender, update, true))?
-                .has_new;
-        if has_new {
-            self.changed();
-        }
-        let reader = self.home.store().read()?;
-        let Some(group) = Group::load(reader.private()?, update.group.peer())? else {
-            return Ok(());
-        };
-        if has_new && update.partial {
-            self.link.request_entries(key, self.here.own, &group);
-        }
-        update.have.iter().try_for_each(|have| {
-            self.link
-                .supply_entries(reader.private()?, self.here, key, &group, have)
-        })
     }
 
     /// Acknowledges messages only after they are on disk.

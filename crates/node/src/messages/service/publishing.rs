@@ -7,7 +7,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use super::{ACTIVE, IDLE_INTERVAL, MIN_INTERVAL, Service};
 use crate::messages::{
     MessageError,
-    outbox::{self, Here, QueueCache},
+    outbox::{self, Here},
     view,
 };
 
@@ -16,14 +16,13 @@ pub(super) struct Planned {
     pub(super) commits: Option<u64>,
     connected: BTreeSet<Account>,
     pub(super) deadline: Option<Millis>,
-    queues: Option<(u64, QueueCache)>,
 }
 
 impl Service<'_> {
     pub(super) fn publish(&mut self) -> Result<(), MessageError> {
         let now = self.here.now;
         let commits = self.commits();
-        let edits = self.edits();
+
         let connected = self.link.connected_devices();
         if self
             .due
@@ -61,7 +60,6 @@ impl Service<'_> {
             now,
             &connected,
             &self.calls.signals.all,
-            self.due.planned.as_mut().and_then(|old| old.queues.take()),
         );
         if result.is_err() != was_blocked {
             if let Err(error) = &result {
@@ -78,7 +76,6 @@ impl Service<'_> {
             commits: commits.map(|count| count + u64::from(outcome.has_published)),
             connected,
             deadline: outcome.deadline,
-            queues: edits.map(|count| (count + u64::from(outcome.has_published), outcome.queues)),
         });
         if outcome.has_published {
             for seen in [
@@ -86,7 +83,7 @@ impl Service<'_> {
                 &mut self.due.files_checked,
                 &mut self.due.signed,
             ] {
-                *seen = seen.filter(|_| *seen == edits).map(|count| count + 1);
+                *seen = seen.filter(|_| *seen == commits).map(|count| count + 1);
             }
             self.due.next_publish = now + MIN_INTERVAL;
             self.host.published();

@@ -19,12 +19,7 @@ impl Service<'_> {
         let now = self.here.now;
         let planned = due.planned.as_ref();
         let jobs = [
-            (
-                planned
-                    .filter(|one| one.commits == self.commits())
-                    .and(self.edits()),
-                due.next_publish,
-            ),
+            (planned.and_then(|one| one.commits), due.next_publish),
             (due.refreshed, due.next_refresh),
             (due.maintained, due.next_upkeep),
             (due.files_checked, due.next_files),

@@ -2,16 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use super::roster::{FriendState, Roster};
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{account::Account, tox::Peer};
 use ourspace_store::{ContactState, Follow};
 
-use super::{FriendError, pending, session::Session};
+use super::{
+    FriendError, pending,
+    roster::{FriendState, Roster},
+    session::Session,
+};
 use crate::sync::internal_follows::{self, AUTOMATIC};
 
-/// Follows friends and the members of groups quietly, and serves their feeds. Such a follow ends with
-/// the friendship or the group, unless it holds encrypted posts that the user already has.
+/// Follows friends and those who are invited to a group quietly, and serves their feeds. Such a follow ends with
+/// the friendship or the invitation, unless it holds encrypted posts that the user already has.
 pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendError> {
     let writer = session.writer;
     let mut friends = session.private.added_friends()?;

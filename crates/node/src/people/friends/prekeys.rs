@@ -31,8 +31,8 @@ const MAX_PAIRS: usize = 128;
 pub(crate) struct Secret {
     pub(crate) serial: u64,
     pub(crate) key: Key,
-    epoch: u64,
-    created: Millis,
+    pub(crate) epoch: u64,
+    pub(crate) created: Millis,
 }
 
 /// The content of `keys/chat.json`.
@@ -99,6 +99,11 @@ impl Prekeys {
             path,
             source,
         })
+    }
+
+    /// Oldest first.
+    pub(crate) fn secrets(&self) -> &[Secret] {
+        &self.secrets
     }
 
     pub(crate) fn newest(&self) -> Option<&Secret> {

@@ -8,7 +8,6 @@ use ourspace_e2ee::{
     Invalid, Key, Rng,
     device::DeviceKey,
     envelope,
-    group::GroupId,
     invitation::Ticket,
     message::{Message, Status},
     prekey, request,
@@ -48,14 +47,6 @@ pub(super) enum Opened {
     Payment(DeviceKey, String, Claim),
     /// The sender's prekey and name, and their first message or invitation.
     Chat(DeviceKey, String, request::Request),
-    /// The same for a request to join a group, with the public key that has signed the prekey.
-    Join {
-        prekey: DeviceKey,
-        name: String,
-        group: GroupId,
-        ticket: Ticket,
-        signing_key: [u8; 64],
-    },
 }
 
 /// A request, or the cancellation of one.
@@ -166,16 +157,6 @@ pub(super) fn open(
     let signing_key = prekey
         .as_ref()
         .and_then(|_| prekey::signing_key(&message.more.prekey).ok());
-    if let Some(request::Request::Join { group, ticket }) = message.more.request {
-        let (prekey, signing_key) = prekey.zip(signing_key).ok_or(Invalid::Signature)?;
-        return Ok(Some(Opened::Join {
-            prekey,
-            name: message.name,
-            group,
-            ticket,
-            signing_key,
-        }));
-    }
     if let Some(request) = message.more.request {
         return Ok(Some(Opened::Chat(
             prekey.ok_or(Invalid::Signature)?,

@@ -1,11 +1,7 @@
 //! The tickets that come back in requests (spec 16.10). Only the device that issued one can check it,
 //! so devices need not agree on who used it first.
 
-use ourspace_e2ee::{
-    group::{GroupId, LinkTerms},
-    invitation::Ticket,
-    message::AudienceId,
-};
+use ourspace_e2ee::{invitation::Ticket, message::AudienceId};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError, Writer};
 use ourspace_wallet::SecretKey;
@@ -58,29 +54,6 @@ pub(crate) fn is_own(
     Ok(ticket.is_issued_with(&*ticket_keys::key(private, device, None)?))
 }
 
-/// A revoked row for a group link that this device issued in release 0.4.0, so that its users get a refusal.
-pub(super) fn withdrawn_link(
-    private: Private<'_>,
-    device: &SecretKey,
-    own: Account,
-    group: GroupId,
-    ticket: Ticket,
-    now: Millis,
-) -> Result<Option<ManagedLink>, StoreError> {
-    let key = ticket_keys::key(private, device, Some(group.peer()))?;
-    let terms = LinkTerms {
-        key: own,
-        id: ticket.short_secret().id(),
-        uses: None,
-        expires: ticket.expires(),
-        approve: false,
-        mirror: None,
-    };
-    let mut link = ManagedLink::new(terms, Some(group), own, now);
-    link.revoke(now);
-    Ok((ticket.is_issued_with(&key) && !link.has_ended(now)).then_some(link))
-}
-
 fn is_in_time(ticket: Ticket, now: Millis) -> bool {
     now <= ticket.expires() + LIFETIME
 }
@@ -94,7 +67,7 @@ pub(super) fn claim(
     now: Millis,
 ) -> Result<bool, StoreError> {
     let private = writer.private();
-    let mut link = ManagedLink::of_ticket(private, ticket, None)?;
+    let mut link = ManagedLink::of_ticket(private, ticket)?;
     if let Some(link) = link.as_mut().filter(|link| link.terms.approve) {
         // The request is an ordinary one, unless the user has approved it already.
         if let Some(applicant) = applicant.filter(|_| {

@@ -22,8 +22,8 @@ use ourspace_store::{Reader, StoreError};
 const MAX_NOTICES: usize = 256;
 const MAX_UNCROWDED: usize = 6;
 
-/// The accounts whose mailboxes are held only for a large group. On meeting, these are compared with their
-/// owners alone, or a new member would get every mailbox from every other.
+/// The accounts whose mailboxes are held only because they are among many who were invited to groups. On meeting,
+/// these are compared with their owners alone.
 pub(super) fn crowded(reader: &Reader<'_>) -> Result<BTreeSet<Account>, StoreError> {
     let mut members = BTreeSet::from_iter(reader.private()?.chat_members()?);
     let follows = reader.follow_modes()?;

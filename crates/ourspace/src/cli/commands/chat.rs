@@ -26,7 +26,7 @@ use crate::{
 /// The arguments.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A group has up to 50 members, and is end-to-end encrypted. To write and read its messages, give
+A group has up to 1,000 members, and is end-to-end encrypted. To write and read its messages, give
 its ID to `ourspace message`. With no subcommand, lists your groups.
 
 Examples:

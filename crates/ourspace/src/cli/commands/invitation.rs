@@ -285,7 +285,7 @@ fn create(
     let wanted = options.uses.unwrap_or(group.map_or(1, |_| u32::MAX));
     let places = block_on(invitations.places())?;
     if let Some(places) =
-        places.filter(|places| *places < wanted.min(MAX_NEWCOMERS).max(options.uses.unwrap_or(0)))
+        places.filter(|places| *places < wanted.min(USUAL_NEWCOMERS).max(options.uses.unwrap_or(0)))
     {
         context.output.say(format_args!(
             "warning: {}",
@@ -345,8 +345,8 @@ fn create(
     Ok(())
 }
 
-/// The most people who can join a group with one member.
-const MAX_NEWCOMERS: u32 = 49;
+/// How many people a group's link without a limit is expected to bring.
+const USUAL_NEWCOMERS: u32 = 49;
 
 fn describe(link: &OpenLink) -> String {
     let purpose = link

@@ -63,7 +63,7 @@ impl World {
     }
 
     /// A device, or after those the friend who is a moderator.
-    fn moderator(&self, at: usize) -> &Host {
+    pub(super) fn moderator(&self, at: usize) -> &Host {
         self.devices
             .get(at)
             .map_or(&self.friends[0], |one| &one.host)

@@ -174,9 +174,18 @@ impl World {
             Step::Invite(at) => self.invite(at),
             Step::Join(at) => self.join(at),
             Step::Revoke(at) => self.revoke(at),
-            Step::Found => self.found(),
-            Step::Ban(at, friend) => self.ban(at, friend),
-            Step::Write(at) => drop(self.write(at)),
+            Step::Found => {
+                self.found();
+                self.found_group();
+            }
+            Step::Ban(at, friend) => {
+                self.ban(at, friend);
+                self.remove_member(at, friend);
+            }
+            Step::Write(at) => {
+                self.write(at);
+                self.say(at);
+            }
             Step::MirrorOff => self.mirror.kill(),
             Step::MirrorOn => self.start_mirror(),
             Step::MirrorSave => self.save_mirror("saved"),

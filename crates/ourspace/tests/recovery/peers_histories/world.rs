@@ -134,6 +134,7 @@ pub(super) struct World {
     pub(super) checks: Checks,
     pub(super) club: Club,
     pub(super) community: Community,
+    pub(super) group: super::group::Group,
     texts: usize,
     pub(super) days: u64,
     /// Reserves the ports after its own, which are below those that the system hands out.
@@ -173,6 +174,7 @@ impl World {
             checks: Checks::default(),
             club: Club::default(),
             community: Community::default(),
+            group: Default::default(),
             texts: 0,
             days: 0,
             _ports: ports,
@@ -396,6 +398,7 @@ impl World {
         }
         self.check_club();
         self.check_community();
+        self.check_group();
         std::mem::take(&mut self.checks.outcome)
     }
 }

@@ -101,7 +101,7 @@ fn a_0_4_group_with_an_open_link_stays_whole() {
 }
 
 #[test]
-fn a_0_4_group_link_is_refused_and_says_so() {
+fn a_0_4_group_link_admits_nobody() {
     let archive = Archive::open("0.4.0-ticket");
     let shell = archive.resume("home");
     // A copy forgets its invitations, but a data directory that is upgraded in place does not.
@@ -115,10 +115,10 @@ fn a_0_4_group_link_is_refused_and_says_so() {
     newcomer.run(&["init", "--yes"]).ok();
     let cy = beside(newcomer, &ada);
     let link = archive.text("link");
-    cy.shell.run(&["invite", "accept", link]).ok();
-    until("the refusal", || {
-        cy.shell.json(&["invite", "show", link])["refusal"] == "revoked"
-    });
+    assert_eq!(
+        cy.shell.json(&["invite", "accept", link])["state"],
+        "waiting"
+    );
     assert_eq!(group(&ada)["members"].as_array().unwrap().len(), 1);
     assert_eq!(ada.shell.json(&["invite", "list"]), serde_json::json!([]));
 }

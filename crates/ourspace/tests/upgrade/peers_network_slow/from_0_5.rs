@@ -65,6 +65,8 @@ fn the_sender_delivers_queued_messages_and_new_posts_for_friends() {
     let shell = archive.resume("home");
     shell.run(&["held", "send", "--all"]).ok();
     let ada = beside(shell, &bob);
+    // Their mirror is off, so the group needs another holder.
+    ada.shell.run(&["host", "direct", "on"]).ok();
     await_undelivered_messages(&archive, &bob);
     ada.post(&["--audience", "friends", "Still friends"]);
     until("the post", || reads(&bob, &ada.account, "Still friends"));
@@ -72,33 +74,37 @@ fn the_sender_delivers_queued_messages_and_new_posts_for_friends() {
 
 /// Ada stays offline, so Bob decrypts the envelopes that the release sealed.
 #[test]
-fn the_mirror_delivers_queued_messages() {
+fn the_mirror_delivers_a_queued_direct_message() {
     let archive = Archive::open(ARCHIVE);
     let bob = start_bob(&archive);
     let mirror = archive.start_mirror();
     bob.dial(&mirror);
-    await_undelivered_messages(&archive, &bob);
+    chats::show(&[&bob], archive.text("account"), &DIRECT_MESSAGES);
 }
 
 #[test]
-fn the_mirror_admits_a_newcomer_by_an_open_group_link() {
+fn a_group_carries_on_and_admits_a_newcomer_by_an_open_link_before_its_owner_upgrades() {
     let archive = Archive::open(ARCHIVE);
     let id = group_id(&archive);
     let mirror = archive.start_mirror();
+    let bob = beside(archive.resume("friend"), &mirror);
     let cy = newcomer(&archive, &mirror);
     // The short form names the port that the mirror had then.
-    let long_form = &archive.expected["group"]["link"];
-    assert_eq!(links::open(&cy, "accept", long_form)["state"], "accepted");
-
-    let ada = beside(archive.resume("home"), &mirror);
-    let bob = beside(archive.resume("friend"), &mirror);
-    chats::agree(&[&ada, &bob, &cy]);
+    links::open(&cy, "accept", &archive.expected["group"]["link"]);
+    until("the join", || {
+        list(&chats::group(&bob)["members"]).len() == 3
+    });
+    assert_eq!(chats::group(&bob)["owner"], archive.text("account"));
     send(&cy, id, "Hello from Cy");
-    for node in [&ada, &bob] {
-        until("the message", || {
-            links::texts(node, id).contains("Hello from Cy")
-        });
-    }
+    until("the message", || {
+        links::texts(&bob, id).contains("Hello from Cy")
+    });
+    let ada = beside(archive.resume("home"), &mirror);
+    chats::agree(&[&ada, &bob, &cy]);
+    until("the message", || {
+        links::texts(&ada, id).contains("Hello from Cy")
+    });
+    assert_eq!(conversation(&cy, id, "text"), ["Hello from Cy"]);
 }
 
 #[test]

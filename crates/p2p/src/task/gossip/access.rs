@@ -92,14 +92,10 @@ impl Access {
         let tags: BTreeSet<&Short> = standing.proof.tags.iter().collect();
         let has = |token: &Token| !tags.is_empty() && tags.contains(&token.tag(&from, &to));
         let friends = self.privacy.tokens.iter().filter(|(_, token)| has(token));
-        let groups = self.privacy.groups.iter().filter(|(token, _)| has(token));
+
         standing.is_paired = self.privacy.pairs.iter().any(has);
-        let members = groups.flat_map(|(_, members)| members);
-        standing.proved = friends
-            .map(|(owner, _)| owner)
-            .chain(members)
-            .copied()
-            .collect();
+
+        standing.proved = friends.map(|(owner, _)| owner).copied().collect();
     }
 
     pub(super) fn leave(&mut self, account: Account) -> Vec<(PeerId, bool)> {
@@ -336,17 +332,13 @@ impl Gossip {
     fn proof_for(&self, peer: PeerId) -> Proof {
         let Access { privacy, node, .. } = &self.access;
         let is_close = self.may_identify_to(peer);
-        let groups = privacy.groups.iter();
-        // The tag of a small group would tell its members whose node this is.
-        let groups = groups
-            .filter(|(_, members)| is_close || !members.iter().all(|one| self.is_concealed(*one)));
         let friends = privacy
             .tokens
             .iter()
             .map(|(_, token)| token)
             .chain(&privacy.pairs)
             .copied();
-        let tokens = Vec::from_iter(friends.chain(groups.map(|(token, _)| *token)));
+        let tokens = Vec::from_iter(friends);
         let pass = if is_close {
             privacy.pass.clone()
         } else {

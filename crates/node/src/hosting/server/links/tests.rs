@@ -78,7 +78,7 @@ fn a_flood_of_requests_spends_no_use_and_wakes_no_member() {
     );
     assert!(matches!(ask(0), Reply::Pending(_)));
     log(home, &Sync { decide, ..call });
-    assert_eq!(ask(0), Reply::Admitted { token: [7; 32] });
+    assert_eq!(ask(0), Reply::Admitted);
     assert_eq!(ask(1), Reply::Denied(Denial::Declined));
     assert!(matches!(ask(149), Reply::Pending(_)));
 }
@@ -99,33 +99,9 @@ fn a_link_has_at_most_1000_uses_and_a_user_200_links() {
         (0..1_000)
             .chain([0])
             .map(ask)
-            .all(|one| matches!(one, Reply::Admitted { .. }))
+            .all(|one| matches!(one, Reply::Admitted))
     );
     assert_eq!(ask(1_000), Reply::Denied(Denial::UsedUp));
     // A link that is used up makes room.
     register(home, 200, false).unwrap();
-}
-
-#[test]
-fn a_log_keeps_each_record_once_and_closes_its_link_when_it_is_full() {
-    let folder = tempfile::tempdir().unwrap();
-    let home = &Home::open_or_make(folder.path()).unwrap();
-    let call = register(home, 1, false).unwrap();
-    let append = |number: u8| {
-        let append = vec![Blob(vec![number; 20_000]); 2];
-        log(
-            home,
-            &Sync {
-                append,
-                ..call.clone()
-            },
-        )
-    };
-    assert!(
-        (0..200)
-            .map(append)
-            .all(|log| !log.is_closed && log.records.len() <= 2)
-    );
-    let full = append(200);
-    assert_eq!((full.count, full.is_closed), (200, true));
 }

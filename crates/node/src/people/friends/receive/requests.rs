@@ -12,12 +12,14 @@ use super::{BATCH, REQUESTS_DROPPED, Receiver};
 use crate::{
     home::Home,
     identity::device_key_of,
-    people::friends::{
-        FriendError, FriendState, pending,
-        requests::{self, Opened, Request},
-        roster, tickets,
+    people::{
+        friends::{
+            FriendError, FriendState, pending,
+            requests::{self, Opened, Request},
+            roster, tickets,
+        },
+        links::Applicant,
     },
-    people::links::{Applicant, ManagedLink},
 };
 
 /// The most unanswered requests from accounts that the user does not follow.
@@ -51,27 +53,6 @@ pub(crate) fn requests(
             let receiver = Receiver::new(writer, own, now);
             dropped += u64::from(!match request {
                 Ok(Opened::Request(request)) => receiver.request(&request, &device)?,
-                Ok(Opened::Join {
-                    prekey,
-                    name,
-                    group,
-                    ticket,
-                    signing_key,
-                }) => {
-                    let private = writer.private();
-                    let link = match ManagedLink::of_ticket(private, ticket, Some(group))? {
-                        None => tickets::withdrawn_link(private, &device, own, group, ticket, now)?,
-                        known => known,
-                    };
-                    match link {
-                        _ if !requests::may_send(writer, &prekey, now)? => false,
-                        Some(mut link) => {
-                            link.present(Applicant::new(&prekey, &name, ticket, signing_key, now));
-                            private.put_document(&link).map(|()| true)?
-                        }
-                        None => false,
-                    }
-                }
                 Ok(Opened::Payment(key, name, claim)) => {
                     requests::store_payment(writer, own, now, &key, &name, claim)?
                 }

@@ -1,0 +1,71 @@
+//! The chain of a group's owners, and its admins' invitations (spec 16.5).
+
+use ourspace_protocol::{account::Account, time::Millis};
+
+use super::{Body, Entry, revocations::Revocations};
+use crate::chat::MessageId;
+
+/// The most owners that a group can have, one after another.
+pub const MAX_TERMS: usize = 100;
+
+/// One owner's time, and the membership that it ends with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Term {
+    pub appointment: MessageId,
+    pub account: Account,
+    pub salt: Option<MessageId>,
+}
+
+/// An admin's addition of a member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Invitation {
+    pub by: Account,
+    pub date: Millis,
+}
+
+/// What the retirements of an account keep; `None` if it has none.
+pub(super) fn kept_by_retirement<'e>(
+    entries: &[&'e Entry],
+    retired: Account,
+) -> Option<Vec<&'e MessageId>> {
+    let lists = entries.iter().filter_map(|one| match &one.content.body {
+        Body::Retire { account, keep, .. } if *account == retired && one.author != retired => {
+            Some(keep)
+        }
+        _ => None,
+    });
+    let mut lists = lists.peekable();
+    lists.peek().is_some().then(|| lists.flatten().collect())
+}
+
+/// Adds the terms that follow the last by handovers. Of two by one owner, the earlier counts.
+pub(super) fn follow_handovers(
+    terms: &mut Vec<Term>,
+    entries: &[&Entry],
+    revocations: &Revocations,
+) {
+    while let Some(last) = terms.last().filter(|_| terms.len() < MAX_TERMS) {
+        let kept = kept_by_retirement(entries, last.account);
+        let handovers = entries.iter().filter_map(|one| match one.content.body {
+            Body::Handover { account, salt }
+                if (one.content.under, one.author) == (Some(last.appointment), last.account)
+                    && !revocations.voids(one)
+                    && kept.as_ref().is_none_or(|kept| kept.contains(&&one.id)) =>
+            {
+                Some((
+                    one.date,
+                    Term {
+                        appointment: one.id,
+                        account,
+                        salt,
+                    },
+                ))
+            }
+            _ => None,
+        });
+        match handovers.min_by_key(|(date, term)| (*date, term.appointment)) {
+            Some((_, next)) => terms.push(next),
+            None => return,
+        }
+    }
+}
