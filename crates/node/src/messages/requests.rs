@@ -10,7 +10,11 @@ use ourspace_protocol::{account::Account, feed::clean, limits, time::Millis, tox
 use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::{MessageError, changes, contacts, groups::invitations, history};
+use super::{
+    MessageError, changes, contacts,
+    groups::{Group, invitations},
+    history,
+};
 use crate::{
     home::{
         Home,
@@ -148,6 +152,23 @@ fn due(
         }
     }
     Ok(all)
+}
+
+/// Whether an invitation to a group has yet to be sent to a known device, or waits for the list of holders.
+pub(crate) fn has_unsent_invitation(
+    private: Private<'_>,
+    own: Account,
+) -> Result<bool, StoreError> {
+    for (to, name, _) in invitations::all(private, own)? {
+        let setting = format!("{SENT}{to}/{name}");
+        // As of the last sending, so that one that is only due again does not count.
+        let at = private.setting::<Sent>(&setting)?.map_or(0, |sent| sent.at);
+        if is_due(private, to, &setting, at)? {
+            return Ok(true);
+        }
+    }
+    let is_early = |one: &Group| one.holders.is_none() && !one.recipients(own).is_empty();
+    Ok(Group::all(private)?.iter().any(is_early))
 }
 
 /// Sends the requests that are due, and returns whether there were any.

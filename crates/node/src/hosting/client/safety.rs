@@ -25,7 +25,7 @@ use crate::{
     communities::{membership, progress},
     home::held::SCHEDULED_DRAFTS,
     hosting::{BackupCause, HostBackup, HostState, HostView, NotBackedUp},
-    messages::contacts,
+    messages::{contacts, requests},
     people::events::answered,
 };
 
@@ -228,6 +228,7 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
             .outbox_recipients()?
             .iter()
             .any(|peer| matches!(peer, Peer::Group(_)))
+        || requests::has_unsent_invitation(private, own)?
         || private.has_pending_file()?
         || private.has_pending_copy()?
         || !private.held_messages()?.is_empty()
