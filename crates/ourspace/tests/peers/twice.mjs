@@ -20,12 +20,10 @@ function forms(selector) {
   });
 }
 
-// Runs in the page: fills in what is empty, and submits. A live update may have replaced the form, or shown that it has acted.
-function submit([index, selector, times]) {
-  const identity = (one) => [one.getAttribute("action"), ...[...one.querySelectorAll("[type=hidden]")].map(({ value }) => value)].join();
-  const first = (globalThis.tapped ??= document.forms[index]);
-  const form = first.isConnected ? first : [...document.forms].find((one) => identity(one) === identity(first));
-  if (!form) return false;
+// Runs in the page: fills in what is empty, and submits. Returns false if the page has removed the form by itself.
+function submit(name, selector, times, forms) {
+  const form = (globalThis.tapped ??= document.forms[forms(selector).indexOf(name)]);
+  if (!form?.isConnected) return false;
   const VALUES = { url: "https://a.example/", date: "2041-05-01", number: "2" };
   for (const field of form.querySelectorAll("textarea, input:not([type=hidden], [type=file])")) {
     if (["checkbox", "radio"].includes(field.type)) field.checked ||= field.required;
@@ -51,11 +49,13 @@ const isForm = (request) =>
 const keyOf = (request) => request.headers()["idempotency-key"] ?? new URL(request.url()).searchParams.get("once");
 await page.route("**/*", (route) => (isForm(route.request()) ? onPost(route) : route.fallback()));
 
-// Opens a form's page, and returns a function that submits it; nothing if it is gone.
+// Without the event stream, no live update replaces a form or reloads the page between two taps.
+await page.route(/\/live\?/, (route) => route.fulfill({ status: 204 }));
+
+// Opens a form's page, and returns a function that submits it.
 async function reach([path, name]) {
   await page.goto(new URL(path, job.app).href);
-  const index = (await page.evaluate(forms, BUTTON)).indexOf(name);
-  return index >= 0 && ((times) => page.evaluate(submit, [index, BUTTON, times]));
+  return (times) => page.evaluate(`(${submit})(...${JSON.stringify([name, BUTTON, times])}, ${forms})`);
 }
 const nextPost = () => Promise.race([new Promise((resolve) => (onPost = resolve)), sleep(10_000, undefined, { ref: false })]);
 
@@ -63,7 +63,7 @@ const doubled = [];
 for (const [label, form] of job.cut ? [] : found) {
   const tap = await reach(form);
   const first = nextPost();
-  await tap(2);
+  if (!(await tap(2))) continue;
   const routes = [await first];
   onPost = (route) => routes.push(route);
   await sleep(100);
@@ -88,7 +88,7 @@ for (const [label, form] of [...(job.cut ? found : [])].sort(([one], [other]) =>
   const tap = !FINAL.test(label) && (await reach(form));
   if (!tap) continue;
   let post = nextPost();
-  await tap(1);
+  if (!(await tap(1))) continue;
   let route = await post;
   const first = await cut(route);
   // A browser that has sent the form itself repeats the same request.
