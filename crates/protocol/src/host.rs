@@ -266,73 +266,101 @@ impl Usage {
 #[serde(default)]
 pub struct Response {
     /// Why the request had no effect. The other fields are then empty.
+    #[serde(skip_serializing_if = "is_default")]
     pub refused: Option<Refusal>,
     /// Whether the mirror has all text of the requested root.
+    #[serde(skip_serializing_if = "is_default")]
     pub has_root: bool,
     /// The number of the user's media files that it has.
+    #[serde(skip_serializing_if = "is_default")]
     pub files: u64,
     /// Their size in bytes.
+    #[serde(skip_serializing_if = "is_default")]
     pub used: u64,
     /// The limit of that size.
+    #[serde(skip_serializing_if = "is_default")]
     pub quota: u64,
     /// Whether it has stopped downloading media, for lack of space or by its operator's choice.
+    #[serde(skip_serializing_if = "is_default")]
     pub full: bool,
     /// Its current multiaddrs, the best first.
+    #[serde(skip_serializing_if = "is_default")]
     pub addresses: Vec<String>,
     /// The port of its public web server.
+    #[serde(skip_serializing_if = "is_default")]
     pub page_port: Option<u16>,
     /// Its clock.
+    #[serde(skip_serializing_if = "is_default")]
     pub time: Option<Millis>,
     /// The origin of its HTTPS server.
+    #[serde(skip_serializing_if = "is_default")]
     pub origin: Option<String>,
     /// The URL of the browser app that its guests use.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub app: Option<String>,
     /// The user's handle.
+    #[serde(skip_serializing_if = "is_default")]
     pub handle: Option<String>,
     /// How many more guests the user may invite. `None` outside a [report](Self::is_report).
+    #[serde(skip_serializing_if = "is_default")]
     pub guests: Option<u32>,
     /// For [`Action::Resolve`]: the record of the tree that it has.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub record: Option<Vec<u8>>,
     /// What counts toward the user's quota. `None` outside a report.
+    #[serde(skip_serializing_if = "is_default")]
     pub usage: Option<Usage>,
     /// Whether it refuses text for lack of quota.
+    #[serde(skip_serializing_if = "is_default")]
     pub over_quota: bool,
     /// How many of `files` its operator has removed.
+    #[serde(skip_serializing_if = "is_default")]
     pub removed: u64,
     /// The version of the device's alert rules that it has.
+    #[serde(skip_serializing_if = "is_default")]
     pub rules: Option<Blob>,
     /// Why its last alert for the device failed.
+    #[serde(skip_serializing_if = "is_default")]
     pub alert_problem: Option<String>,
     /// When the device's backup, or its last increment, was made.
+    #[serde(skip_serializing_if = "is_default")]
     pub backup: Option<Millis>,
     /// The number of that backup's increments.
+    #[serde(skip_serializing_if = "is_default")]
     pub increments: u32,
     /// With [`Refusal::NotPaired`]: until when the backups of the removed user can be restored.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub backups_until: Option<Millis>,
     /// The account's other devices that use it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "is_default")]
     pub devices: Vec<Account>,
     /// Whether the user has deleted their backups, on any device, and has not asked for one since.
+    #[serde(skip_serializing_if = "is_default")]
     pub backups_off: bool,
     /// Whether it has a much larger backup of a device that no longer uses it.
+    #[serde(skip_serializing_if = "is_default")]
     pub has_orphan: bool,
     /// For a [`backup::Query`]: the descriptors, or one part. For a [`link::Claim`]: the confirmation code.
     /// For [`Action::Attachment`]: its result.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "is_default")]
     pub data: Vec<Blob>,
     /// For [`Action::Link`]: the device that has scanned the code.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub claim: Option<Box<link::Claim>>,
     /// Whether it speaks this version of the protocol. A report without it is from a mirror that is too old to use.
-    #[serde(rename = "calls")]
+    #[serde(rename = "calls", skip_serializing_if = "is_default")]
     pub is_current: bool,
     /// Whether the user is in its directory.
+    #[serde(skip_serializing_if = "is_default")]
     pub listed: bool,
     /// If the user is its operator: the number of reports and requests to join that are open.
+    #[serde(skip_serializing_if = "is_default")]
     pub operator: Option<u32>,
+}
+
+/// Fields with their defaults are left out, since a backup of each message gets a response.
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl Response {
