@@ -150,7 +150,7 @@ STATE = fields({}, read=TIME, muted=pair(TIME, FLAG), timer=pair(TIME, SECONDS))
 REQUEST_TYPES = ("message", "invitation", "answer", "rsvp")
 PASS = fields({"link": ACCOUNT, "signature": encoded(64)})
 REQUEST = tagged(
-    {"invitation": {"pass": PASS}},
+    {"invitation": {"pass": PASS, "parent": GROUP_ID}},
     message={"message": MESSAGE, "complete": FLAG},
     invitation={
         "group": GROUP_ID,
@@ -280,16 +280,17 @@ def read_extension(given: Json) -> Json:
     return {}
 
 
-def check_proof(proof: bytes, account: str) -> None:
-    """Checks that `proof` is a claim about `account` which its own grant proves (6.4, 16.5)."""
+def check_proof(proof: bytes, account: str) -> str:
+    """The successor in a claim about `account`, which its own grant has to prove (6.4, 19.13)."""
     reader = cbor_reader(proof)
     reader.array_of(2)
     succession, grant = reader.take(reader.head(2)), decode_grant(reader.take(reader.head(2)))
     reader.end()
     commitment = bytes.fromhex(grant["successor_hash"].removeprefix("0x"))
     # The greatest time as the clock skips step 6 of 6.2.
-    decode_succession(succession, account, commitment, verdicts.LAST_TIMESTAMP)
+    statement = decode_succession(succession, account, commitment, verdicts.LAST_TIMESTAMP)
     demand(grant["account"] == account)
+    return str(statement["successor"])
 
 
 def check_pass(given: Json, group: str, author: bytes, round_: int) -> None:

@@ -75,6 +75,7 @@ BODY_KEYS = tagged(
         "ban": {"ends": array(ID)},
         "key": {"readers": checked(encoded(), lambda tags: len(unbase64(tags)) % 8 == 0)},
         "slots": {"xwing": FLAG},
+        "succeed": {"pass": PASS, "salt": ID, "public": fields({"key": encoded(32)}, xwing=XWING_KEY)},
         "handover": {"salt": lambda salt: salt if salt is None else ID(salt)},
         "sealed_message": {"file": pair(chats.CID, chats.number(0, MAX_CIPHERTEXT)), "event": FLAG},
         "sealed_item": {"files": at_most(104, chats.CID)},
@@ -99,6 +100,7 @@ BODY_KEYS = tagged(
     picture={"webp": blob(12_000)},
     pins={"items": at_most(10, pair(ACCOUNT, ITEM_ID))},
     chats={"chats": at_most(20, CHAT)},
+    chat={"id": GROUP_ID, "name": lambda name: name if name == "" else parse_name(name), "everyone": FLAG},
     join_button={"link": ACCOUNT, "url": lambda url: items.line(url, 1500)},
     posting={"mode": one_of("members", "approved", "moderators"), "from": TIME},
     item={"item": checked(items.valid_item, lambda item: item["kind"] != "repost")},
@@ -127,6 +129,8 @@ BODY_KEYS = tagged(
     handover={"account": ACCOUNT},
     claim={},
     retire={"account": ACCOUNT, "proof": encoded(), "keep": IDS},
+    succeed={"account": ACCOUNT, "proof": encoded()},
+    expel={"account": ACCOUNT, "ends": IDS, "cause": ID},
     timer={"seconds": chats.SECONDS},
     sealed_message={"item": ITEM_ID},
 )
@@ -147,18 +151,26 @@ VALID_ON = {
     "sealed": ("sealed_item", "sealed_message", "setting", "member_key"),
 }
 PLAINTEXT = fields({}, name=parse_name, avatar=parse_avatar, body=BODY)
+ADMISSIONS = ("invitation", "open", "everyone")
+CHAT_PARENT = fields({"id": GROUP_ID}, **{"admission": one_of(*ADMISSIONS), "pass": PASS, "salt": ID})
 CONTENT = fields(
     {"community": GROUP_ID, "body": BODY},
     **{"under": ID, "pass": PASS, "salt": ID, "name": parse_name, "round": U32},
     avatar=parse_avatar,
+    parent=CHAT_PARENT,
     **PRIVATE_KEYS,
     hints=at_most(10, encoded(8)),
 )
 
 
-def founded_id(create: Json, author: bytes) -> str:
-    """The ID of the community or the group that a `create` founds (19.1, 19.10, 16.4)."""
+def founded_id(create: Json, parent: Json | None, author: bytes) -> str:
+    """The ID of the community or the group that a `create` founds (19.1, 19.10, 16.4, 16.9)."""
     psk = unbase64(create.get("psk", ""))
+    if parent is not None:
+        refuse("content", bool(psk) or not create.get("no_history"))
+        admission = bytes([ADMISSIONS.index(parent.get("admission", "invitation"))])
+        parts = [b"ourspace/chat/1", author, unbase64(create["salt"]), unbase64(parent["id"]), admission]
+        return base64_of(hashlib.sha256(b"".join(parts)).digest())
     if create.get("no_history"):
         refuse("content", bool(psk))
         label = b"ourspace/group/2"
@@ -167,16 +179,28 @@ def founded_id(create: Json, author: bytes) -> str:
     return base64_of(hashlib.sha256(label + author + unbase64(create["salt"]) + psk).digest())
 
 
+def check_move(content: Json, author: str) -> None:
+    """Checks the proof of a `retire` or a `succeed` (19.13)."""
+    body = content["body"]
+    with failing_as("content"):
+        successor = chats.check_proof(unbase64(body["proof"]), body["account"])
+    if body["type"] == "succeed":
+        refuse("content", author != successor or author == body["account"])
+        if "pass" in body:
+            chats.check_pass(body["pass"], content["community"], account_bytes(body["account"]), 0)
+
+
 def verify(payload: str) -> Json:
     """The keys of an entry's body, with those of the entry (19.1)."""
     body, label = chats.body_of({"bytes": payload}, b"\x0c"), b"ourspace/community-entry/1"
     grant, data, date = chats.read_signed(body, label, lambda data: demand(len(data) <= 40_000))
     content, author = parse_json(data, CONTENT), account_bytes(grant["account"])
     if content["body"]["type"] == "create":
-        refuse("content", founded_id(content["body"], author) != content["community"])
-    if content["body"]["type"] == "retire":
-        with failing_as("content"):
-            chats.check_proof(unbase64(content["body"]["proof"]), content["body"]["account"])
+        refuse("content", founded_id(content["body"], content.get("parent"), author) != content["community"])
+    if content["body"]["type"] in ("retire", "succeed"):
+        check_move(content, grant["account"])
+    if "pass" in content.get("parent", {}):
+        chats.check_pass(content["parent"]["pass"], content["parent"]["id"], author, 0)
     # Only a plaintext has this type (16.6).
     refuse("content", content["body"]["type"] == "message")
     if "sealed" in content:

@@ -202,6 +202,11 @@ pub(crate) fn verify(
     })
 }
 
+/// The grant in a payload that was verified before it was stored.
+pub(crate) fn grant(kind: u8, payload: &[u8]) -> Result<SignedGrant, Invalid> {
+    Ok(SignedGrant::from_bytes(parse(kind, payload)?.grant)?)
+}
+
 /// Reads a statement that was verified before.
 pub(crate) fn read(kind: u8, payload: &[u8]) -> Result<DeviceKey, Invalid> {
     let statement = parse(kind, payload)?;

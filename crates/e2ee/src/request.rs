@@ -29,6 +29,9 @@ pub enum Request {
         /// Shows that a sender who is not a member has one of the group's links.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pass: Option<Pass>,
+        /// The community that the group is in.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        parent: Option<GroupId>,
     },
     /// Says why a link's ticket has not admitted its sender. Without a denial, it waits for approval.
     Answer {

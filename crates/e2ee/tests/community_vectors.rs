@@ -395,7 +395,12 @@ fn theft(cast: &Cast) -> Value {
 #[test]
 fn the_published_vectors_are_current() {
     let cast = &Cast::default();
-    let cases = [contents(cast), entrances(cast)].concat();
+    let cases = [
+        contents(cast),
+        entrances(cast),
+        crate::group_vectors::cases(cast),
+    ]
+    .concat();
     let mut all = Vec::from_iter(cases.iter().map(entry_vector));
     all.extend([succession(cast), membership(cast), theft(cast)]);
     all.extend((0..2).map(|seed| random_history(cast, seed)));

@@ -154,6 +154,22 @@ fn an_invited_member_and_a_later_device_get_the_keys_since_the_invitation() {
 }
 
 #[test]
+fn a_later_device_gets_a_key_whose_predecessor_is_lost() {
+    let (mut stage, [mut ada]) = club::<1>(false);
+    let stage = &mut stage;
+    ada.post(stage, "before");
+    let mut bea = Device::new(1, 0);
+    bea.join(stage, &stage.all.clone());
+    bea.post(stage, "since");
+    let mut restored = Device::new(0, 1);
+    restored.join(stage, &stage.all.clone());
+    bea.receive(stage, &stage.all);
+    bea.key(stage);
+    restored.receive(stage, &stage.all);
+    assert_eq!(texts(&restored.keyring, &stage.all), ["since"]);
+}
+
+#[test]
 fn an_unban_does_not_bring_back_a_membership_that_the_ban_has_ended() {
     let (mut stage, [mut ada]) = club::<1>(false);
     let stage = &mut stage;

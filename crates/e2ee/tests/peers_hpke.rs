@@ -63,7 +63,7 @@ fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
 #[test]
 fn the_python_reader_agrees_on_communities() {
     let report = python(&["reader/communities.py", "vectors/communities.json"]);
-    assert_eq!(report.trim(), "45 vectors agree");
+    assert_eq!(report.trim(), "63 vectors agree");
 
     let cast = ourspace_testkit::communities::Cast::default();
     let histories = (2..42).map(|seed| crate::community_vectors::random_history(&cast, seed));

@@ -41,7 +41,9 @@ pub struct Cast {
     passes: Vec<[Pass; 3]>,
 }
 
-fn wallet(person: usize) -> TestKey {
+/// The key of a person's account.
+#[must_use]
+pub fn wallet(person: usize) -> TestKey {
     TestKey::named(&format!("person {person}"))
 }
 

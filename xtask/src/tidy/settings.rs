@@ -9,7 +9,7 @@ use super::{
 
 const LIST: &str = "docs/development/settings.md";
 /// Lower this when a setting goes.
-const MAX_KEYS: usize = 154;
+const MAX_KEYS: usize = 156;
 /// The crates that may define settings.
 const CRATES: [&str; 2] = ["crates/node/src/", "crates/store/src/"];
 /// What stands before the string literal that defines a key.

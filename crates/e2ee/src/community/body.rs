@@ -26,7 +26,7 @@ use crate::{
     chat::MessageId,
     details::MAX_TIMER,
     encoding,
-    group::{LinkTerms, MAX_NAME, MAX_PICTURE, SignedOperation, proves_move},
+    group::{GroupId, LinkTerms, MAX_NAME, MAX_PICTURE, Pass, SignedOperation, proves_move},
     post::PostId,
 };
 
@@ -170,6 +170,13 @@ pub enum Body {
     Chats {
         chats: Vec<ChatLink>,
     },
+    /// Lists a chat inside the community that its members can join. An empty name ends that.
+    Chat {
+        id: GroupId,
+        name: String,
+        /// Whether each member's device joins it by itself.
+        everyone: bool,
+    },
     /// Publishes the URL of the link with this key, for the Join button of the community's web page.
     JoinButton {
         link: Account,
@@ -205,6 +212,28 @@ pub enum Body {
     /// Takes one use of the link in its pass for the member with this tag. Its author is a one-time account.
     Use {
         tag: MessageId,
+    },
+
+    /// Continues the membership of an `account` that has moved to the author. The `proof` is a claim with its grant (spec 6.4).
+    Succeed {
+        account: Account,
+        #[serde(with = "encoding::base64")]
+        proof: Vec<u8>,
+        /// Those of the old account's membership.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pass: Option<Pass>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        salt: Option<MessageId>,
+        /// What a private community's pre-shared key is to be encrypted to.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        public: Option<Recipient>,
+    },
+    /// Shuts out an account that has moved. Of its entries, only those in `keep` still count.
+    Retire {
+        account: Account,
+        #[serde(with = "encoding::base64")]
+        proof: Vec<u8>,
+        keep: Vec<MessageId>,
     },
 
     // Only in a private community.
@@ -267,12 +296,11 @@ pub enum Body {
     },
     /// Takes over from an owner who is gone, whose appointment it names.
     Claim {},
-    /// Shuts out an account that has moved to a successor. The `proof` is a claim with its grant (spec 6.4).
-    Retire {
+    /// Ends the memberships with these salts, because the entry `cause` has ended the account's part in the parent.
+    Expel {
         account: Account,
-        #[serde(with = "encoding::base64")]
-        proof: Vec<u8>,
-        keep: Vec<MessageId>,
+        ends: Vec<MessageId>,
+        cause: MessageId,
     },
     /// Sets the timer of disappearing messages.
     Timer {
@@ -345,6 +373,7 @@ impl Body {
                 | Self::Leave {}
                 | Self::RevokeDevices { .. }
                 | Self::Retire { .. }
+                | Self::Expel { .. }
                 | Self::Converted(_)
         )
     }
@@ -353,7 +382,11 @@ impl Body {
     pub fn is_setting(&self) -> bool {
         matches!(
             self,
-            Self::Name { .. } | Self::Rules { .. } | Self::Picture { .. } | Self::Chats { .. }
+            Self::Name { .. }
+                | Self::Rules { .. }
+                | Self::Picture { .. }
+                | Self::Chats { .. }
+                | Self::Chat { .. }
         )
     }
 
@@ -381,7 +414,7 @@ impl Body {
             Self::Add { .. }
                 | Self::Handover { .. }
                 | Self::Claim {}
-                | Self::Retire { .. }
+                | Self::Expel { .. }
                 | Self::Timer { .. }
                 | Self::Message(_)
                 | Self::SealedMessage(_)
@@ -415,6 +448,7 @@ impl Body {
             }
             Self::Dismiss { keep: ids, .. }
             | Self::Ban { keep: ids, .. }
+            | Self::Expel { ends: ids, .. }
             | Self::Decline { members: ids }
             | Self::Admit { members: ids } => ids.len() <= MAX_LISTED,
             Self::Approve { accounts } | Self::Add { accounts, .. } => accounts.len() <= MAX_LISTED,
@@ -423,13 +457,25 @@ impl Body {
                 proof,
                 keep,
             } => keep.len() <= MAX_LISTED && proves_move(proof, *account),
+            Self::Succeed {
+                account,
+                proof,
+                public,
+                ..
+            } => {
+                proves_move(proof, *account)
+                    && public
+                        .iter()
+                        .flat_map(|to| &to.xwing)
+                        .all(XWingKey::is_valid)
+            }
             Self::Timer { seconds } => *seconds <= MAX_TIMER,
             Self::Message(message) => message.is_valid(),
             Self::SealedMessage(header) => header.is_valid(),
             Self::RevokeDevices { devices, keep } => devices.len().max(keep.len()) <= MAX_LISTED,
             Self::Link(terms) => terms.is_valid(),
             Self::Name { name } => is_name(name),
-            Self::Member { name, .. } => name.is_empty() || is_name(name),
+            Self::Member { name, .. } | Self::Chat { name, .. } => name.is_empty() || is_name(name),
             Self::Rules { text } => text.len() <= MAX_RULES,
             Self::Picture { webp } => webp.len() <= MAX_PICTURE,
             Self::Pins { items } => items.len() <= MAX_PINS,

@@ -1,7 +1,8 @@
 //! The entries of a community (spec 19.1).
 
 use ourspace_protocol::{
-    account::Account, grant::SignedGrant, hash::sha256, seams::Signer, time::Millis,
+    account::Account, grant::SignedGrant, hash::sha256, seams::Signer, succession::read_claim,
+    time::Millis,
 };
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +11,7 @@ use super::{
     hints::{Hint, MAX_HINTS},
     keys::{LinkAccess, MAX_NAMED, NewKey, Sealed},
     message::MessageHeader,
+    parents::Parent,
 };
 use crate::{
     Invalid, Key,
@@ -80,6 +82,9 @@ pub struct Content {
     /// The salt of the author's [tag](member_tag).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub salt: Option<MessageId>,
+    /// In a chat inside a community: on the `create` and on each `member_key`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub parent: Option<Box<Parent>>,
     /// The author's name, since members do not follow each other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
@@ -110,6 +115,7 @@ impl Content {
             under: None,
             pass: None,
             salt: None,
+            parent: None,
             name: None,
             avatar: None,
             round: 0,
@@ -140,6 +146,7 @@ impl Content {
             && content
                 .pass
                 .is_none_or(|pass| pass.is_for(content.community, author, 0))
+            && content.parent.iter().all(|parent| parent.is_valid(author))
             && content.has_valid_keys()
             && content.hints.len() <= MAX_HINTS
             && match content.body {
@@ -150,11 +157,26 @@ impl Content {
                 } => {
                     Some(content.community)
                         == match (psk, no_history) {
+                            (None, true) if let Some(parent) = &content.parent => {
+                                Some(parent.chat_id(author, salt))
+                            }
+                            _ if content.parent.is_some() => None,
                             (None, false) => Some(community_id(author, salt)),
                             (Some(psk), false) => Some(private_community_id(author, salt, psk)),
                             (None, true) => Some(group_id(author, salt)),
                             (Some(_), true) => None,
                         }
+                }
+                Body::Succeed {
+                    account,
+                    ref proof,
+                    pass,
+                    ..
+                } => {
+                    account != author
+                        && read_claim(proof)
+                            .is_ok_and(|(claim, _)| claim.succession.successor == author)
+                        && pass.is_none_or(|pass| pass.is_for(content.community, account, 0))
                 }
                 // Only a plaintext has this type.
                 Body::Message(_) => false,
@@ -201,6 +223,7 @@ impl Content {
             Body::Setting {} | Body::Rotate {} | Body::SealedItem(_) => is_private && has_keys,
             Body::MemberKey { .. } | Body::Leave {} | Body::Decline { .. } => is_private,
             body if body.is_key_material() => is_private,
+            Body::Chat { .. } if is_group => false,
             Body::JoinButton { .. } | Body::Member { .. } => !is_private,
             Body::Item { .. } | Body::Link(_) => is_private == has_keys,
             body if body.is_setting() => is_private == has_keys,
@@ -241,6 +264,32 @@ impl Entry {
         let signed = device::read(TYPE, payload)?;
         let content = serde_json::from_slice(&signed.public).map_err(|_| Invalid::Content)?;
         Ok(Self::new(&signed, content))
+    }
+
+    /// The grant of the device that has signed a stored payload.
+    pub fn grant_of(payload: &[u8]) -> Result<SignedGrant, Invalid> {
+        device::grant(payload.first().copied().unwrap_or_default(), payload)
+    }
+
+    /// An entry that a membership could sign, by which a state judges that.
+    pub fn probe(
+        community: GroupId,
+        author: Account,
+        pass: Option<Pass>,
+        salt: Option<MessageId>,
+    ) -> Self {
+        Self {
+            id: MessageId([0; 16]),
+            author,
+            device: author,
+            epoch: 0,
+            date: 0,
+            content: Content {
+                pass,
+                salt,
+                ..Content::new(community, Body::Unknown)
+            },
+        }
     }
 
     fn new(signed: &DeviceKey, content: Content) -> Self {

@@ -362,6 +362,14 @@ impl KeyGraph {
             .filter_map(|tag| self.by_tag.get(tag).copied())
     }
 
+    /// The keys that a key follows and that have a slot of it, whether or not they are current.
+    pub(super) fn earlier_openers(&self, id: KeyId) -> impl Iterator<Item = KeyId> + use<'_> {
+        self.after(id).filter(move |earlier| {
+            let public = self.keys.get(earlier).and_then(|key| key.public.as_ref());
+            public.is_some_and(|public| self.has_slot(id, public.key.tag()))
+        })
+    }
+
     /// The makers of the current keys, who can read with them.
     pub(super) fn makers(&self) -> impl Iterator<Item = Account> {
         self.current

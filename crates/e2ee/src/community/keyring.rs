@@ -222,14 +222,28 @@ impl Keyring {
 
     /// In a group: the keys of this device's that a member's device lacks, although they were made for its account.
     pub fn owed(&self, graph: &KeyGraph, roster: &Roster) -> Vec<(KeyId, Vec<Recipient>)> {
-        let lacking = |(id, key): (&KeyId, &KeyNode)| {
+        let lacking = |(id, _): (&KeyId, &KeyNode)| {
+            // Nobody may be left who has an earlier key that opens this one.
+            let ways = closure([*id], |id| {
+                graph.earlier_openers(id).filter(|id| !self.contains(*id))
+            });
+            let nodes = ways.iter().filter_map(|id| graph.keys.get(id));
+            let readers = BTreeSet::from_iter(nodes.flat_map(|key| &key.readers));
+            let has_way = |tag| {
+                graph
+                    .slots
+                    .get(tag)
+                    .into_iter()
+                    .flatten()
+                    .any(|slot| ways.contains(&slot.key))
+            };
             let devices = roster
                 .devices
                 .iter()
-                .filter(|one| key.readers.contains(&one.account));
+                .filter(|device| readers.contains(&device.account));
             let late = devices
-                .filter_map(|one| one.beginning.as_ref())
-                .filter(|(_, tags)| !tags.iter().any(|tag| graph.has_slot(*id, *tag)));
+                .filter_map(|device| device.beginning.as_ref())
+                .filter(|(_, tags)| !tags.iter().any(has_way));
             let recipients = Vec::from_iter(late.map(|(first, _)| first.clone()));
             (!recipients.is_empty()).then_some((*id, recipients))
         };

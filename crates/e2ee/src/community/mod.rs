@@ -10,6 +10,7 @@ mod keys;
 mod message;
 mod moderators;
 mod owners;
+mod parents;
 mod replay;
 mod revocations;
 mod roster;
@@ -17,6 +18,8 @@ mod sealing;
 mod slots;
 mod standing;
 mod state;
+mod successions;
+mod successors;
 mod terms;
 
 pub use body::{
@@ -35,8 +38,10 @@ pub use keys::{
 };
 pub use message::{ChatMessage, MessageHeader, message_id, message_item};
 pub use moderators::{Appointment, FOUNDER};
+pub use parents::{Admission, Listing, Parent};
 pub use roster::Roster;
 pub use sealing::{Opened, parse_plaintext};
 pub use slots::{check_value, public_key, share};
 pub use state::{Community, Holder, Verdict};
+pub use successions::INHERITED;
 pub use terms::{Invitation, MAX_TERMS, Term};

@@ -11,7 +11,8 @@ use super::{
     body::Body,
     entry::Entry,
     revocations::Revocations,
-    terms::{Term, kept_by_retirement},
+    successions::{MAX_MOVES, inherited},
+    terms::Term,
 };
 use crate::chat::MessageId;
 
@@ -28,11 +29,13 @@ pub struct Appointment {
     dismissals: BTreeMap<MessageId, BTreeSet<MessageId>>,
     /// The entries that its holder keeps, if they have resigned.
     resignation: Option<BTreeSet<MessageId>>,
+    /// Whether its holder has moved to a successor.
+    is_retired: bool,
 }
 
 impl Appointment {
     pub fn is_active(&self) -> bool {
-        self.dismissals.is_empty() && self.resignation.is_none()
+        self.dismissals.is_empty() && self.resignation.is_none() && !self.is_retired
     }
 
     /// Whether it authorizes an entry that names it.
@@ -47,9 +50,6 @@ impl Appointment {
             }
     }
 }
-
-/// Stands for the dismisser of a retired account.
-const RETIREMENT: MessageId = MessageId([0xff; 16]);
 
 /// The appointments, by their IDs. `roots` are those at depth 0, in order of seniority. If there are `owners`, only
 /// those appoint and dismiss.
@@ -77,20 +77,37 @@ pub(super) fn appointments(
             .map(|(at, (id, account))| (at, *id, *account)),
     );
     while !level.is_empty() {
-        for (_, id, account) in std::mem::take(&mut level) {
+        let mut pending = Vec::from_iter(
+            std::mem::take(&mut level)
+                .into_iter()
+                .rev()
+                .map(|(_, id, account)| (id, account, 0)),
+        );
+        let mut passed_on = BTreeSet::new();
+        while let Some((id, account, moves)) = pending.pop() {
+            // A successor's appointment comes just before the old one, and so can dismiss it.
+            let own = by_appointment.get(&id).map_or(&[][..], Vec::as_slice);
+            if let Some(successor) = revocations.successions.successor(account)
+                && moves < MAX_MOVES
+                && !dismissals.contains_key(&id)
+                && resignation(id, account, own, revocations).is_none()
+                && passed_on.insert(id)
+            {
+                pending.extend([
+                    (id, account, moves),
+                    (inherited(id, successor), successor, moves + 1),
+                ]);
+                continue;
+            }
             let own = by_appointment.remove(&id).unwrap_or_default();
-            let mut appointment = Appointment {
+            let appointment = Appointment {
                 account,
                 rank: settled.len(),
                 // Those of junior moderators are added only later, and are never read.
                 dismissals: dismissals.remove(&id).unwrap_or_default(),
                 resignation: resignation(id, account, &own, revocations),
+                is_retired: revocations.successions.retired.contains_key(&account),
             };
-            if let Some(kept) = kept_by_retirement(entries, account) {
-                appointment
-                    .dismissals
-                    .insert(RETIREMENT, kept.into_iter().copied().collect());
-            }
             let may_appoint =
                 owners.is_none_or(|all| all.iter().any(|term| term.appointment == id));
             for one in own

@@ -55,10 +55,15 @@ impl Community {
     /// The term of the most senior member who has claimed the group, if its owner is gone.
     pub(super) fn claimed_term(&self, entries: &[&Entry]) -> Option<Term> {
         let last = self.terms.last().filter(|_| self.owner().is_none())?;
+        // Where the owner has a successor, a claim counts only if the owner's retirement keeps it.
+        let awaits_successor = self.successor(last.account).is_some()
+            && !self.left.contains(&(last.account, last.salt));
+        let kept = self.revocations.successions.retired.get(&last.account);
         let claims = entries.iter().filter(|one| {
             one.content.body == Body::Claim {}
                 && one.content.under == Some(last.appointment)
                 && self.was_invited(one)
+                && (!awaits_successor || kept.is_some_and(|kept| kept.contains(&one.id)))
                 && !self.bans.contains_key(&one.author)
                 && !self.revocations.voids(one)
         });
@@ -80,9 +85,12 @@ impl Community {
     /// takes none from someone whom it knows to have lost the right to them.
     pub fn bars(&self, entry: &Entry) -> bool {
         let author = entry.author;
-        let was_dismissed = self.appointed.contains(&author) && !self.is_moderator(author);
+        let was_dismissed = self.was_dismissed(author);
         match &entry.content.body {
             Body::Handover { .. } => was_dismissed,
+            Body::Succeed { account, .. } => self
+                .successor(*account)
+                .is_some_and(|known| known != author),
             Body::Claim {} => self.has_left(entry) || self.bans.contains_key(&author),
             Body::Converted(signed) => {
                 let Some(roster) = &self.converted else {

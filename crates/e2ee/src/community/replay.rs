@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_protocol::account::Account;
 
 use super::{
-    Body, Community, Entry, FOUNDER, Holder, KeyGraph, check_value, conversion, group_psk,
+    Body, Community, Entry, FOUNDER, Holder, KeyGraph, Listing, Parent, check_value, conversion,
+    group_psk,
     key_graph::Settings,
     moderators::appointments,
     revocations::Revocations,
+    successions::Successions,
     terms::{Invitation, MAX_TERMS, Term, follow_handovers},
 };
 use crate::{
@@ -24,6 +26,7 @@ struct Origin {
     psk: Option<MessageId>,
     is_group: bool,
     converted: Option<Roster>,
+    parent: Option<Parent>,
 }
 
 impl Origin {
@@ -57,6 +60,10 @@ impl Origin {
             psk,
             is_group,
             converted,
+            parent: entries
+                .iter()
+                .find(|entry| matches!(entry.content.body, Body::Create { .. }))
+                .and_then(|entry| entry.content.parent.as_deref().copied()),
         })
     }
 
@@ -107,13 +114,14 @@ impl Community {
         entries.dedup_by_key(|one| one.id);
         let origin = Origin::of(id, &entries)?;
         entries.retain(|one| one.content.fits(origin.psk.is_some(), origin.is_group));
-        let revocations = Revocations::of(&entries);
+        let revocations = Revocations::of(&entries, Successions::of(&entries, origin.is_group));
         let mut terms = vec![origin.first];
         loop {
             follow_handovers(&mut terms, &entries, &revocations);
             let state = Self::with_terms(&origin, &terms, &entries, revocations.clone());
             match state
                 .claimed_term(&entries)
+                .or_else(|| state.inherited_term(&entries))
                 .filter(|_| terms.len() < MAX_TERMS)
             {
                 Some(term) => terms.push(term),
@@ -139,6 +147,7 @@ impl Community {
             appointments,
             terms: terms.to_vec(),
             converted: origin.converted.clone(),
+            parent: origin.parent,
             revocations,
             ..Self::empty()
         };
@@ -149,7 +158,8 @@ impl Community {
         let mut decisions = entries.to_vec();
         decisions.retain(|one| community.authorizes(one));
         let settings = community.apply(&decisions);
-        community.apply_bans(&decisions, entries);
+        community.apply_bans(&decisions);
+        community.invite_successors(entries);
         let Some(psk) = origin.psk else {
             community.apply_members(entries);
             return community;
@@ -195,6 +205,11 @@ impl Community {
             timer: 0,
             retired: BTreeSet::new(),
             converted: None,
+            parent: None,
+            listed: BTreeMap::new(),
+            ousted: BTreeSet::new(),
+            claimants: BTreeSet::new(),
+            successor_keys: BTreeMap::new(),
             invitations: BTreeMap::new(),
             appointed: BTreeSet::new(),
             moderators: BTreeSet::new(),
@@ -245,6 +260,14 @@ impl Community {
                 Body::Timer { seconds } => self.timer = *seconds,
                 Body::Pins { items } => self.pins.clone_from(items),
                 Body::Chats { chats } => self.chats.clone_from(chats),
+                Body::Chat { id, name, .. } if name.is_empty() => drop(self.listed.remove(id)),
+                Body::Chat { id, name, everyone } => self.listed.extend([(
+                    *id,
+                    Listing {
+                        name: name.clone(),
+                        everyone: *everyone,
+                    },
+                )]),
                 Body::JoinButton { link, url } => self.join_button = Some((*link, url.clone())),
                 Body::Posting { mode, from } => self.posting.push((*from, *mode)),
                 _ => {}
@@ -255,7 +278,7 @@ impl Community {
         settings
     }
 
-    fn apply_bans(&mut self, decisions: &[&Entry], all: &[&Entry]) {
+    fn apply_bans(&mut self, decisions: &[&Entry]) {
         let mut bans: BTreeMap<Account, BanRound> = BTreeMap::new();
         for account in self.converted.iter().flat_map(|old| &old.banned) {
             bans.entry(*account).or_default().keep = Some([MessageId([0; 16])].into());
@@ -285,25 +308,25 @@ impl Community {
             .retain(|account, _| !self.moderators.contains(account));
         self.retired
             .extend(self.converted.iter().flat_map(|old| &old.retired));
-        for one in all {
-            if let Body::Retire { account, keep, .. } = &one.content.body
-                && one.author != *account
-            {
-                self.retired.insert(*account);
-                self.bans.entry(*account).or_default().extend(keep);
-            }
+        self.ousted = self.bans.keys().copied().collect();
+        for (account, keep) in &self.revocations.successions.retired {
+            self.retired.insert(*account);
+            // A ban that keeps nothing would erase what a later `retire` may keep.
+            let keep = || keep.iter().copied().chain([MessageId([0; 16])]).collect();
+            self.bans.entry(*account).or_insert_with(keep);
         }
     }
 
     /// Applies the members' entries, in ascending order of version.
     fn apply_members(&mut self, all: &[&Entry]) {
+        self.admit_successors(all);
         // Holders do not keep the others. Every appointed account is a member, so the decisions stay as they are.
         let entries = Vec::from_iter(
             all.iter()
                 .copied()
                 .filter(|one| self.proves_membership(one)),
         );
-        self.revocations = Revocations::of(&entries);
+        self.revocations = Revocations::of(&entries, self.revocations.successions.clone());
         self.apply_departures(all);
         for one in entries {
             match &one.content.body {

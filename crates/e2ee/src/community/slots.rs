@@ -143,6 +143,15 @@ impl KeyGraph {
         all.find(|psk| Some(check_value(psk)) == self.psk_check)
     }
 
+    /// The pre-shared key that a member has encrypted to a successor's secret. `mask` is the log's [`group_psk`](super::group_psk).
+    pub fn inherited_psk(&self, secret: &Key, mask: &Key) -> Option<Key> {
+        let slots = self.slots.get(&public_key(secret).tag())?.iter();
+        let mut all = slots
+            .filter(|slot| Some(slot.key) == self.psk_check)
+            .filter_map(|slot| slot.open(secret, mask));
+        all.find(|psk| Some(check_value(psk)) == self.psk_check)
+    }
+
     /// Makes a new link a recipient. `key` is one that its maker can write with.
     pub fn access(link_secret: &Key, psk: &Key, key: KeyId) -> Result<LinkAccess, Invalid> {
         Ok(LinkAccess {

@@ -6,6 +6,7 @@ use super::{
     body::Body,
     entry::{Entry, member_tag},
     key_graph::Standing,
+    parents::Admission,
     state::Community,
 };
 use crate::chat::MessageId;
@@ -17,13 +18,22 @@ impl Community {
             .has(grant.account, grant.device, grant.epoch)
     }
 
+    /// Whether it is a chat that any member of its parent may join. Holders check that membership.
+    pub fn is_open(&self) -> bool {
+        self.parent
+            .is_some_and(|parent| parent.admission != Admission::Invitation)
+    }
+
     /// Whether a moderator has made an entry's author a member, so that they need no link.
     pub fn is_admitted(&self, entry: &Entry) -> bool {
         let has_tag = |salt| {
             self.admitted
                 .contains(&member_tag(self.id, entry.author, salt))
         };
-        self.appointed.contains(&entry.author) || has_tag(entry.content.salt) || has_tag(None)
+        self.is_open()
+            || self.appointed.contains(&entry.author)
+            || has_tag(entry.content.salt)
+            || has_tag(None)
     }
 
     /// Whether an entry proves that its author is a member.
@@ -51,6 +61,7 @@ impl Community {
             .content
             .pass
             .is_some_and(|pass| self.link_keys.contains(&pass.link))
+            || self.claimants.contains(&entry.author)
             || self.is_admitted(entry)
     }
 
@@ -119,9 +130,12 @@ impl Community {
                     .as_ref()
                     .is_some_and(|old| old.known.contains(&entry.author)),
             ),
-            Body::Retire { account, .. } if self.was_invited(entry) => {
-                counts(*account != entry.author)
-            }
+            Body::Retire { account, .. } if self.was_invited(entry) => counts(
+                self.revocations
+                    .successions
+                    .may_retire(entry.author, *account),
+            ),
+            Body::Expel { .. } if self.was_invited(entry) => counts(self.parent.is_some()),
             Body::Leave {} if self.was_invited(entry) => counts(is_intact),
             Body::RevokeDevices { .. } if self.was_invited(entry) => {
                 counts(is_intact && self.proves_membership(entry))
@@ -133,7 +147,10 @@ impl Community {
                     false => Standing::Past,
                 }
             }
-            Body::Leave {} | Body::RevokeDevices { .. } | Body::Retire { .. } => Standing::Unknown,
+            Body::Leave {}
+            | Body::RevokeDevices { .. }
+            | Body::Retire { .. }
+            | Body::Expel { .. } => Standing::Unknown,
             Body::Dismiss { appointment, .. }
                 if is_decision && entry.content.under == Some(*appointment) =>
             {
@@ -150,17 +167,19 @@ impl Community {
         }
     }
 
-    /// Notes who has left.
+    /// Notes who has left, or was expelled.
     pub(super) fn apply_departures(&mut self, entries: &[&Entry]) {
-        let is_departure = |one: &&&Entry| {
-            one.content.body == Body::Leave {} && self.standing(one) == Standing::Current
-        };
-        let left = Vec::from_iter(
-            entries
-                .iter()
-                .filter(is_departure)
-                .map(|one| (one.author, one.content.salt)),
-        );
-        self.left.extend(left);
+        for entry in entries {
+            let ended = match &entry.content.body {
+                Body::Leave {} => vec![(entry.author, entry.content.salt)],
+                Body::Expel { account, ends, .. } => {
+                    ends.iter().map(|salt| (*account, Some(*salt))).collect()
+                }
+                _ => continue,
+            };
+            if self.standing(entry) == Standing::Current {
+                self.left.extend(ended);
+            }
+        }
     }
 }

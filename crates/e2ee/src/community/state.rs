@@ -12,8 +12,9 @@ use super::{
     body::{Body, ChatLink, Posting, Presence},
     entry::Entry,
     key_graph::{KeyGraph, Standing},
-    keys::KeyId,
+    keys::{KeyId, Recipient},
     moderators::Appointment,
+    parents::{Listing, Parent},
     revocations::Revocations,
     terms::{Invitation, Term},
 };
@@ -62,6 +63,15 @@ pub struct Community {
     pub retired: BTreeSet<Account>,
     /// The roster that a group had in version 0.5.
     pub converted: Option<group::Roster>,
+    /// In a chat inside a community: that community. In a community: the chats that its members can join.
+    pub parent: Option<Parent>,
+    pub listed: BTreeMap<GroupId, Listing>,
+    /// The banned accounts, without those that are only retired.
+    pub(super) ousted: BTreeSet<Account>,
+    /// The accounts that claim to continue one that was ever let in.
+    pub(super) claimants: BTreeSet<Account>,
+    /// What each admitted successor wants the pre-shared key encrypted to.
+    pub(super) successor_keys: BTreeMap<Account, Recipient>,
     /// The memberships that a group's admins have added, by their salts.
     pub(super) invitations: BTreeMap<(Account, MessageId), Invitation>,
     /// The accounts that have ever had an appointment, and those that have an active one.
@@ -98,6 +108,11 @@ impl std::fmt::Debug for Community {
 impl Community {
     pub fn is_moderator(&self, account: Account) -> bool {
         self.moderators.contains(&account)
+    }
+
+    /// Whether an account has had an appointment, and has no active one.
+    pub fn was_dismissed(&self, account: Account) -> bool {
+        self.appointed.contains(&account) && !self.is_moderator(account)
     }
 
     pub fn is_private(&self) -> bool {
@@ -140,6 +155,7 @@ impl Community {
             Body::Create { .. } => true,
             Body::Handover { .. } if self.appointments.contains_key(&entry.id) => true,
             Body::Claim {} => is_intact && self.was_invited(entry),
+            Body::Succeed { .. } => self.claimants.contains(&entry.author),
             // A later key needs it, even if it no longer counts by itself.
             body if (body.is_removal() || matches!(body, Body::Key { .. } | Body::Rotate {}))
                 && self.keys.as_ref().is_some_and(|keys| keys.names(entry.id)) =>

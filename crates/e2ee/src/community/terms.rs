@@ -23,21 +23,6 @@ pub struct Invitation {
     pub date: Millis,
 }
 
-/// What the retirements of an account keep; `None` if it has none.
-pub(super) fn kept_by_retirement<'e>(
-    entries: &[&'e Entry],
-    retired: Account,
-) -> Option<Vec<&'e MessageId>> {
-    let lists = entries.iter().filter_map(|one| match &one.content.body {
-        Body::Retire { account, keep, .. } if *account == retired && one.author != retired => {
-            Some(keep)
-        }
-        _ => None,
-    });
-    let mut lists = lists.peekable();
-    lists.peek().is_some().then(|| lists.flatten().collect())
-}
-
 /// Adds the terms that follow the last by handovers. Of two by one owner, the earlier counts.
 pub(super) fn follow_handovers(
     terms: &mut Vec<Term>,
@@ -45,12 +30,10 @@ pub(super) fn follow_handovers(
     revocations: &Revocations,
 ) {
     while let Some(last) = terms.last().filter(|_| terms.len() < MAX_TERMS) {
-        let kept = kept_by_retirement(entries, last.account);
         let handovers = entries.iter().filter_map(|one| match one.content.body {
             Body::Handover { account, salt }
                 if (one.content.under, one.author) == (Some(last.appointment), last.account)
-                    && !revocations.voids(one)
-                    && kept.as_ref().is_none_or(|kept| kept.contains(&&one.id)) =>
+                    && !revocations.voids(one) =>
             {
                 Some((
                     one.date,

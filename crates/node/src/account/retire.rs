@@ -9,6 +9,7 @@ use ourspace_platform::fs::{rename_locked, save, sync_dir};
 use ourspace_protocol::{account::Account, succession::SignedSuccession, time::Millis};
 
 use crate::{
+    communities::succession,
     home::{
         Home, HomeError,
         running::{Running, RunningError},
@@ -55,12 +56,19 @@ fn destinations(home: &Path, account: Account) -> io::Result<impl Iterator<Item 
     }))
 }
 
-/// Stores a successor's statement, and what the old account's retired data directory has signed, if there is one.
+/// Stores a successor's statement, and what the old account's retired data directory has signed and was a member of, if there is one.
 pub fn continue_in(home: &Home, statement: &SignedSuccession) -> Result<(), HomeError> {
     let old = statement.succession.account;
     let retired = destinations(home.path(), old).into_iter().flatten();
     if let Some(path) = retired.take_while(|path| path.exists()).last() {
-        match Home::open_reader(&path).and_then(|old| provenance::signed_by(&old)) {
+        let read = |old: Home| {
+            let reader = old.store().read()?;
+            home.store()
+                .write(|writer| succession::carry_over(reader.private()?, writer, statement))?;
+            drop(reader);
+            provenance::signed_by(&old)
+        };
+        match Home::open_reader(&path).and_then(read) {
             Ok(signed) => Progress::update(home, |progress| progress.signed = signed)?,
             Err(error) => {
                 tracing::warn!(%error, "could not read the old data directory, so its posts may need your review")

@@ -1,6 +1,6 @@
 //! Group chats.
 
-use ourspace_e2ee::group::GroupId;
+use ourspace_e2ee::{community::Admission, group::GroupId};
 use ourspace_protocol::{account::Account, limits::CLOCK_SKEW, time::Millis, tox::Peer};
 use ourspace_store::ChangeScope;
 
@@ -9,15 +9,15 @@ use crate::{
     communities::{
         CommunityError, Decision,
         editor::Editor,
-        groups::{entering, messages},
+        groups::{children, entering, messages},
         membership,
     },
     home::held::Scope,
     identity::Identity,
-    messages::{ChatChange, ChatError, ChatState, ChatView, groups::Group, shrink},
+    messages::{ChatAccess, ChatChange, ChatError, ChatState, ChatView, groups::Group, shrink},
     payments::names::LookupError,
     people::friends::FriendError,
-    publishing::clearance::Clearance,
+    publishing::clearance::{Clearance, Heard},
     reading::read::ReadError,
     waiting::{self, Action},
 };
@@ -26,12 +26,36 @@ use crate::{
 impl Chats<'_> {
     /// Creates a group that the user owns, and invites its members.
     pub fn create(self, name: &str, members: &[Account]) -> Result<ChatView, ChatError> {
+        self.create_in(None, ChatAccess::Invitation, name, members)
+    }
+
+    /// The same inside a community, if one is given. Only its moderators can create a chat that needs no invitation.
+    pub fn create_in(
+        self,
+        community: Option<Peer>,
+        access: ChatAccess,
+        name: &str,
+        members: &[Account],
+    ) -> Result<ChatView, ChatError> {
         let identity = Identity::load(self.0.home()).map_err(FriendError::from)?;
         let now = self.0.safe_time();
-        let created = self
-            .0
-            .communities()
-            .write(|writer| Ok(Editor::create_group(writer, &identity, name, members, now)?.id));
+        let admission = match access {
+            ChatAccess::Everyone => Admission::Everyone,
+            ChatAccess::Open => Admission::Open,
+            ChatAccess::Invitation => Admission::Invitation,
+        };
+        let created = self.0.communities().write(|writer| {
+            let parent = |id| {
+                children::new_parent(
+                    writer.private(),
+                    identity.account,
+                    membership::id_of(id)?,
+                    admission,
+                )
+            };
+            let parent = community.map(parent).transpose()?;
+            Ok(Editor::create_group(writer, &identity, name, members, parent, now)?.id)
+        });
         self.0
             .snapshot()?
             .chat(created.map_err(CommunityError::of_chat)?.peer())
@@ -44,7 +68,7 @@ impl Chats<'_> {
         let mut edits = Vec::new();
         for change in changes {
             match change {
-                ChatChange::Join => self.answer(id, true)?,
+                ChatChange::Join => self.join(id)?,
                 ChatChange::Leave => gated.push(Action::Leave),
                 ChatChange::Remove(account) if account == own => gated.push(Action::Leave),
                 ChatChange::Remove(account) => gated.push(Action::Decide(Decision::Ban {
@@ -103,6 +127,46 @@ impl Chats<'_> {
             .map_err(CommunityError::of_chat)
     }
 
+    /// Accepts an invitation, or joins a chat that one of the user's communities lists.
+    fn join(self, id: Peer) -> Result<(), ChatError> {
+        if self
+            .load(id)
+            .is_ok_and(|group| matches!(group.state, ChatState::Invited | ChatState::Joined))
+        {
+            return self.answer(id, true);
+        }
+        let now = self.0.safe_time();
+        let entered = self.0.communities().write(|writer| {
+            let id = membership::id_of(id)?;
+            let listed = children::find_listed(writer.private(), id)?;
+            let enter = |(parent, name): (GroupId, String)| {
+                children::enter(writer, self.0.account(), parent, id, &name, now)
+            };
+            listed.map(enter).transpose()
+        });
+        entered
+            .map_err(CommunityError::of_chat)?
+            .map_or_else(|| self.answer(id, true), Ok)
+    }
+
+    /// Leaves the chats inside a community that the user has left.
+    pub(super) fn depart_from(self, parent: GroupId) -> Result<(), CommunityError> {
+        let all = Group::all(self.0.home().store().read()?.private()?)?;
+        for group in all.iter().filter(|group| group.parent == Some(parent)) {
+            match group.state {
+                // No holder of the chat answers the user any longer.
+                ChatState::Joined => self.depart(Clearance::new(
+                    Scope::Community(group.id),
+                    Heard::Everything,
+                ))?,
+                _ => self
+                    .answer(group.id.peer(), false)
+                    .map_err(CommunityError::Chat)?,
+            }
+        }
+        Ok(())
+    }
+
     /// Accepts or declines an invitation.
     fn answer(self, id: Peer, is_accepted: bool) -> Result<(), ChatError> {
         let group = self.load(id)?;
@@ -158,6 +222,9 @@ impl Chats<'_> {
         {
             return self.0.communities().edit_with(clearance, |editor| {
                 editor.ledger.writer.set_scope(ChangeScope::People);
+                if editor.defers_to_others()? {
+                    return Ok(false);
+                }
                 editor.send_messages(self.corrected_time())?;
                 Ok(messages::unsealed(editor.ledger.writer.private(), editor.own, id)?.is_empty())
             });

@@ -272,7 +272,7 @@ impl Messages<'_> {
         let private = writer.private();
         let now = self.0.now();
         if let Some(group) = Group::load(private, peer)? {
-            return delivery::send(writer, self.0.account(), &group, (text, body), details, now);
+            return delivery::send(writer, self.0.account(), &group, text, body, details, now);
         }
         if details.event.is_some() && peer.account().is_none() {
             return Err(ChatError::PlainTox);

@@ -12,6 +12,7 @@ mod host_attachments;
 mod host_backups;
 mod hosted;
 mod hosts;
+mod inheritance;
 mod links;
 mod listed_mirror;
 mod names;
@@ -92,6 +93,7 @@ impl Node {
                     tokio::join!(
                         self.watch_hosts(),
                         self.watch_links(),
+                        self.watch_inheritance(),
                         self.watch_communities()
                     );
                 }

@@ -4,7 +4,9 @@ use std::cell::Cell;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, Community, Content, Entry, Keyring, MAX_LISTED, Posting, Presence},
+    community::{
+        Body, Community, Content, Entry, INHERITED, Keyring, MAX_LISTED, Posting, Presence,
+    },
     group::{GroupId, MAX_NAME, NAME_CHARS},
     post::{Avatar, FileKeys},
 };
@@ -316,6 +318,7 @@ impl<'t, 'w> Editor<'t, 'w> {
         let has = |kind| self.ledger.count(&Selection::AuthorKind(self.own, kind));
         Ok(self.state()?.is_moderator(self.own)
             || self.state()?.is_private()
+            || self.membership()?.shared.salt == Some(INHERITED)
             || has(EntryKind::Member)? + has(EntryKind::Post)? > 0)
     }
 }

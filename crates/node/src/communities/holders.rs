@@ -17,6 +17,16 @@ pub(crate) struct Announced<'s> {
     pub(crate) addresses: &'s [String],
 }
 
+impl Announced<'_> {
+    /// A multiaddr that names it.
+    pub(crate) fn address(&self) -> String {
+        self.addresses
+            .first()
+            .cloned()
+            .unwrap_or_else(|| format!("/p2p/{}", self.peer))
+    }
+}
+
 /// The announced holders that every member syncs with: moderators' before members', and mirrors before nodes.
 pub(crate) fn announced(state: &Community) -> Vec<Announced<'_>> {
     let mut all = Vec::from_iter(&state.holders);
@@ -84,5 +94,45 @@ impl Editor<'_, '_> {
             addresses: addresses.to_vec(),
         };
         self.write(body, earlier.map(|one| one.round).max())
+    }
+}
+
+impl Editor<'_, '_> {
+    /// Keeps some of the other members' holders in the membership, where a restored device finds them.
+    pub(crate) fn remember_holders(&mut self) -> Result<(), CommunityError> {
+        const REMEMBERED: usize = 3;
+        let Some(state) = self.ledger.state.clone() else {
+            return Ok(());
+        };
+        let old = &self.membership()?.shared;
+        let mut new = self.membership()?.clone();
+        // The mirror of an account that has moved still keeps the log.
+        new.shared
+            .offered
+            .retain(|(account, address)| match address.starts_with("/p2p/") {
+                true => !state.bans.contains_key(account),
+                false => !state.is_ousted(*account),
+            });
+        let known = Vec::from_iter(
+            new.shared
+                .offered
+                .iter()
+                .map(|(_, address)| address)
+                .chain(&old.addresses),
+        );
+        let others = announced(&state).into_iter().filter(|holder| {
+            holder.account != self.own
+                && !known.iter().any(|address| address.ends_with(holder.peer))
+        });
+        let others = others.take(REMEMBERED.saturating_sub(known.len()));
+        let others = others
+            .map(|holder| (holder.account, holder.address()))
+            .collect();
+        new.offer(others);
+        if new.shared.offered != old.offered {
+            self.ledger
+                .change_membership(|membership| membership.shared.offered = new.shared.offered)?;
+        }
+        Ok(())
     }
 }

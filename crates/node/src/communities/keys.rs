@@ -3,12 +3,12 @@
 use ourspace_e2ee::{
     Key,
     community::{
-        Body, Content, Entry, KeyGraph, KeyId, Plan, PublicKey, Recipient, Roster, public_key,
-        share,
+        Body, Content, Entry, KeyGraph, KeyId, Plan, PublicKey, Recipient, Roster, check_value,
+        group_psk, public_key, share,
     },
     post::FileKeys,
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{hash::sha256, time::Millis};
 use ourspace_store::{EntryKind, Selection};
 
 use super::{CommunityError, editor::Editor};
@@ -20,6 +20,9 @@ type Result<T> = std::result::Result<T, CommunityError>;
 const MIN_WAIT: Millis = 1_000;
 const WAIT_PER_DEVICE: Millis = 300;
 const MAX_WAIT: Millis = 20_000;
+/// So many new devices in this time are a crowd.
+const CROWD: usize = 8;
+const CROWD_TIME: Millis = 30_000;
 /// The most plans that one write carries out. A key names at most 800 removals, so it can take several.
 const MAX_PLANS: usize = 8;
 
@@ -64,13 +67,13 @@ impl Editor<'_, '_> {
         sealed.ok_or(CommunityError::NoKey)
     }
 
-    /// The public key of this device's slots, which is new after a restore or a revocation.
-    fn device_key(&mut self) -> Result<PublicKey> {
+    /// The secret of this device's slots, which is new after a restore or a revocation.
+    pub(super) fn device_secret(&mut self) -> Result<Key> {
         let grant = &self.identity.grant.get().grant;
         let owner = (grant.device, grant.epoch);
         let stored = self.membership()?.keys.own.as_ref();
         if let Some((_, secret)) = stored.filter(|(old, _)| *old == owner) {
-            return Ok(public_key(secret));
+            return Ok(secret.clone());
         }
         let secret = attach::rng()?.key();
         self.ledger.change_membership(|one| {
@@ -78,7 +81,11 @@ impl Editor<'_, '_> {
             one.keys.own = Some((owner, secret.clone()));
             one.keys.ready = None;
         })?;
-        Ok(public_key(&secret))
+        Ok(secret)
+    }
+
+    fn device_key(&mut self) -> Result<PublicKey> {
+        Ok(public_key(&self.device_secret()?))
     }
 
     /// Publishes this device's key with the user's name, unless it has.
@@ -180,11 +187,13 @@ impl Editor<'_, '_> {
 
     /// Changes whenever the keys or their recipients may have.
     fn fingerprint(&self) -> Result<([u8; 32], usize)> {
-        let state = self
-            .ledger
-            .writer
-            .private()
-            .community_state_hash(&self.ledger.row)?;
+        let private = self.ledger.writer.private();
+        let mut state = private.community_state_hash(&self.ledger.row)?;
+        if let Some(parent) = self.membership()?.shared.parent
+            && let Some(row) = private.community(parent)?
+        {
+            state = sha256(&[state, private.community_state_hash(&row)?].concat());
+        }
         Ok((state, self.ledger.count(&Selection::MemberKeys)?))
     }
 
@@ -234,6 +243,16 @@ impl Editor<'_, '_> {
         if let Some(key) = self.ready_key()? {
             return Ok(key);
         }
+        self.sign_as_member(self.expulsions()?)?;
+        let psk = self.psk()?;
+        let successors = self.state()?.awaiting_psk();
+        self.sign_as_member(share(
+            check_value(psk),
+            psk,
+            &group_psk(self.id),
+            &successors,
+            &mut attach::rng()?,
+        ))?;
         let roster = self.roster()?;
         for (key, recipients) in self.keyring()?.owed(self.private_graph()?, &roster) {
             self.grant(key, &recipients)?;
@@ -270,6 +289,17 @@ impl Editor<'_, '_> {
         }
     }
 
+    /// Whether a write should wait for another device's key. If all who join at once made one, each would have a slot for all.
+    pub(crate) fn defers_to_others(&mut self) -> Result<bool> {
+        if self.ready_key()?.is_some() {
+            return Ok(false);
+        }
+        let now = self.ledger.now;
+        let mut recent = self.member_key_entries()?;
+        recent.retain(|entry| entry.date.abs_diff(now) < CROWD_TIME);
+        Ok(recent.len() >= CROWD && self.tend_keys()?)
+    }
+
     /// Gives newcomers the key and the history although the user writes nothing. Returns whether it still waits for its turn.
     pub(crate) fn tend_keys(&mut self) -> Result<bool> {
         let now = self.ledger.now;
@@ -280,12 +310,6 @@ impl Editor<'_, '_> {
             .filter(|due| *due <= now + MIN_WAIT + MAX_WAIT);
         if self.graph().is_none() || self.ready_key()?.is_some() {
             return Ok(false);
-        } else if let Some(due) = due {
-            return if due > now {
-                Ok(true)
-            } else {
-                self.current_key().map(|_| false)
-            };
         }
         let roster = self.roster()?;
         let graph = self.private_graph()?;
@@ -294,8 +318,15 @@ impl Editor<'_, '_> {
             && keyring.history(graph, key)?.is_empty()
             && keyring.owed(graph, &roster).is_empty()
             && self.unshared_settings()?.is_empty()
+            && self.state()?.awaiting_psk().is_empty()
+            && self.expulsions()?.is_empty()
         {
             return self.settle_on(key).map(|()| false);
+        }
+        match due {
+            Some(due) if due > now => return Ok(true),
+            Some(_) => return self.current_key().map(|_| false),
+            None => {}
         }
         // Every device that is online sees the same need, and one is enough.
         let longest = MAX_WAIT.min(WAIT_PER_DEVICE * roster.device_count() as u64);

@@ -59,7 +59,7 @@ impl Call<'_> {
                 ledger
                     .writer
                     .private()
-                    .put_large_file(row, (cid, size), sender)?;
+                    .put_large_file(row, cid, size, sender)?;
             }
             Ok(())
         })?;

@@ -1,5 +1,6 @@
 //! Stores the entries of a community that count, and judges them again when its state changes (spec 19.6).
 
+mod causes;
 mod links;
 mod restore;
 mod state_cache;
@@ -23,7 +24,9 @@ use ourspace_store::{
     CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry, Writer,
 };
 
-pub(crate) use self::{links::uses, restore::after_restore, state_cache::state};
+pub(crate) use self::{
+    causes::shut_out_by, links::uses, restore::after_restore, state_cache::state,
+};
 use super::{
     items::{self, Reader},
     membership::Membership,
@@ -207,7 +210,9 @@ impl<'t, 'w> Ledger<'t, 'w> {
             let own = Selection::AuthorKind(entry.author, EntryKind::State);
             if self.count(&Selection::Id(entry.id.0))? > 0 {
                 continue;
-            } else if trial.weigh(entry) == Verdict::Refused {
+            } else if trial.weigh(entry) == Verdict::Refused
+                || causes::lacks_cause(private, &trial, entry)?
+            {
                 rejection = Some(Rejection::Refused);
             } else if self.is_too_large(one)? {
                 rejection = Some(Rejection::Size);

@@ -83,7 +83,13 @@ pub(crate) struct Shared {
     pub(crate) is_private: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_group: bool,
-    /// In a group: the multiaddrs of the holders that members have named to the user, the latest first.
+    /// In a chat inside a community: that community.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) parent: Option<GroupId>,
+    /// In a community: how the IDs of its chats for everyone begin that the user has been put in. They may have left since.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) entered: Vec<u16>,
+    /// The multiaddrs of the holders that members have named to the user or announced, the latest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) offered: Vec<(Account, String)>,
     /// In a private community: the secret of the link until a device has its own slot, the pre-shared key, and the secrets of some member keys.
@@ -139,7 +145,7 @@ pub(crate) struct Membership {
     pub(crate) shared: Shared,
     /// When it began on this device. Older items cause no notification.
     pub(crate) since: Millis,
-    /// The `use` entry, until a holder has accepted it.
+    /// The `use` or `succeed` entry, until a holder has accepted it.
     pub(crate) joining: Option<Blob>,
     /// The link's mirror, which counts the uses as long as it answers.
     #[serde(default)]
@@ -150,6 +156,9 @@ pub(crate) struct Membership {
     /// The pairing code with which the user becomes a guest of the link's mirror, once they are let in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) guest_code: Option<String>,
+    /// Until when the user is about to become such a guest. Their own node is not announced meanwhile, since it will be hidden.
+    #[serde(default)]
+    pub(crate) pairs_until: Millis,
     pub(crate) denial: Option<Denial>,
     /// Whether a holder has said that a moderator has to let the user in.
     #[serde(default)]
@@ -190,6 +199,7 @@ impl Membership {
             counter: None,
             has_asked_maker: false,
             guest_code: None,
+            pairs_until: 0,
             denial: None,
             awaits_approval: false,
             backfill: Some(Backfill::default()),
@@ -211,6 +221,12 @@ impl Membership {
             ..new.shared
         };
         new
+    }
+
+    /// Notes that the user begins to pair with the link's mirror.
+    pub(crate) fn begin_pairing(&mut self, now: Millis) {
+        const PAIRING_TIME: Millis = 300_000;
+        self.pairs_until = now + PAIRING_TIME;
     }
 
     /// Whether the user's own holders keep the log.
@@ -283,14 +299,7 @@ impl Membership {
 
     /// An entry that this membership could sign, by which a state judges it.
     pub(crate) fn probe(&self, own: Account) -> Entry {
-        Entry {
-            id: MessageId([0; 16]),
-            author: own,
-            device: own,
-            epoch: 0,
-            date: 0,
-            content: self.content(Body::Unknown),
-        }
+        Entry::probe(self.id, own, self.shared.pass, self.shared.salt)
     }
 
     /// An entry's content with the user's proof of membership.

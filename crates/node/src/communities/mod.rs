@@ -9,6 +9,8 @@
 //! posting      the user's items
 //! moderation   a moderator's decisions
 //! revocations  ends links and revoked devices
+//! succession   what a successor can inherit, and how it takes that
+//! parents      whether a chat's member is in its community
 //! keys         publishes, shares and replaces the keys of a private one
 //! secrets      a device's prekeys and message keys in a group
 //! groups       what a group's log adds: messages, its owner, invitations, and the conversion of old groups
@@ -36,12 +38,14 @@ pub(crate) mod membership;
 pub(crate) mod moderation;
 pub mod page;
 pub(crate) mod paging;
+pub(crate) mod parents;
 mod posting;
 pub(crate) mod progress;
 pub(crate) mod readers;
 mod revocations;
 pub(crate) mod secrets;
 pub(crate) mod serve;
+pub(crate) mod succession;
 pub(crate) mod transfers;
 pub(crate) mod view;
 
@@ -49,4 +53,6 @@ pub use editor::CommunityOptions;
 pub use error::CommunityError;
 pub use membership::{NotificationLevel, audience, of_audience};
 pub use moderation::{CommunityChange, Decision};
-pub use view::{ChatEntry, CommunityMember, CommunityView, InCommunity, MemberState, PostingMode};
+pub use view::{
+    ChatEntry, ChildChat, CommunityMember, CommunityView, InCommunity, MemberState, PostingMode,
+};

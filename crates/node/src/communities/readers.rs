@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 
 use ourspace_e2ee::community::{Body, Community, Entry};
 use ourspace_protocol::{
-    account::Account,
     grant::Grant,
     host::{
         community::{Access, Proof, Response},
         invitation::Denial,
     },
 };
-use ourspace_store::{CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry};
+use ourspace_store::{CommunityRow, Private, Selection, StoreError, StoredEntry};
 
 use super::{
     ledger,
     paging::{page, payloads},
+    parents::is_listed,
 };
 
 type Result<T> = std::result::Result<T, StoreError>;
@@ -25,19 +25,6 @@ pub(crate) struct Caller {
     pub(crate) peer: String,
     /// The grant of its device, if it has sent a valid proof.
     pub(crate) grant: Option<Grant>,
-}
-
-/// Whether an account is in a private log now, as its other members see.
-fn is_listed(
-    private: Private<'_>,
-    row: &CommunityRow,
-    state: &Community,
-    account: Account,
-) -> Result<bool> {
-    let keys = Selection::AuthorKind(account, EntryKind::MemberKey);
-    let keys = private.community_entries(row, &keys, usize::MAX)?;
-    let keys = Vec::from_iter(keys.into_iter().map(|one| one.entry));
-    Ok(state.is_moderator(account) || !state.member_keys(&keys).is_empty())
 }
 
 impl Caller {
@@ -153,8 +140,9 @@ impl Caller {
                 .max_by_key(|(weight, _)| *weight)
                 .map(|(_, one)| one),
         );
-        // A ban of a moderator counts only after their dismissals.
+        // A ban of a moderator counts only after their dismissals, and a retirement after its `succeed`.
         let is_dismissal = |one: &&StoredEntry| match one.entry.content.body {
+            Body::Succeed { account, .. } => account == grant.account,
             Body::Dismiss { appointment, .. } => state
                 .appointments
                 .get(&appointment)

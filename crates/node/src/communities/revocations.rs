@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, MAX_LISTED, member_tag},
+    community::{Body, Entry, MAX_LISTED, member_tag},
 };
 use ourspace_protocol::{
     account::Account,
@@ -126,6 +126,18 @@ impl Editor<'_, '_> {
         let mut members = BTreeSet::<MessageId>::new();
         if state.is_private() {
             let mut all = self.member_key_entries()?;
+            // A successor's membership rests on the old one.
+            for entry in ledger::state_entries(self.ledger.writer.private(), &self.ledger.row)? {
+                if let Body::Succeed {
+                    account,
+                    pass,
+                    salt,
+                    ..
+                } = entry.content.body
+                {
+                    all.push(Entry::probe(self.id, account, pass, salt));
+                }
+            }
             all.retain(|one| {
                 one.content.pass.is_some_and(|pass| pass.link == link) && !state.is_admitted(one)
             });

@@ -1,5 +1,7 @@
 //! A holder's answers to the calls about a community (spec 19.7). Mirrors and members' nodes give the same.
 
+mod admission;
+
 use std::{
     collections::BTreeMap,
     io::{Read as _, Seek as _, SeekFrom},
@@ -7,8 +9,8 @@ use std::{
 };
 
 use ourspace_e2ee::{
-    community::{Body, Community, Entry, Verdict, member_tag},
-    group::{GroupId, MAX_MEMBERS},
+    community::{Entry, Verdict},
+    group::GroupId,
 };
 use ourspace_protocol::{
     account::Account,
@@ -17,7 +19,6 @@ use ourspace_protocol::{
     host::{
         Blob,
         community::{Access, Action, FILE_BYTES, MAX_IDS, PAGE_BYTES, Rejection, Response},
-        invitation::Denial,
     },
     time::{MAX_MILLIS, Millis},
 };
@@ -25,10 +26,10 @@ use ourspace_store::{ChangeScope, CommunityRow, Reader, Selection, StoreError};
 
 use super::{
     ledger::{self, Ledger, Signed},
-    paging::{PAGE_ENTRIES, page, payloads},
+    paging::{PAGE_ENTRIES, payloads, read_page},
     readers::Caller,
 };
-use crate::{home::Home, people::links::ManagedLink};
+use crate::home::Home;
 
 type Result<T> = std::result::Result<T, StoreError>;
 
@@ -222,7 +223,7 @@ impl Call<'_> {
                 .map(|one| one.id),
         );
         let rejection = self.edit(row, |ledger| {
-            let is_cut = access != Access::Granted && self.screen(ledger, &mut batch)?;
+            let is_cut = self.screen(ledger, &mut batch, access == Access::Granted)?;
             let rejection = ledger
                 .receive(batch)?
                 .or(is_cut.then_some(Rejection::Refused));
@@ -241,88 +242,6 @@ impl Call<'_> {
             Ok(rejection)
         })?;
         Ok(rejection.or(invalid))
-    }
-
-    /// Drops what an outsider may not add, although the state would accept it. Returns whether there was any.
-    fn screen(&self, ledger: &Ledger<'_, '_>, batch: &mut Vec<Signed>) -> Result<bool> {
-        let Some(state) = &ledger.state else {
-            return Ok(false);
-        };
-        // A user who refills their mirror may send anything before their own key.
-        let users = ledger.writer.private().community_users(&ledger.row)?;
-        let is_user = self.caller.grant.as_ref().is_some_and(|grant| {
-            users.contains(&grant.account) && !state.bans.contains_key(&grant.account)
-        });
-        let mut refused = Vec::new();
-        for Signed { entry, .. } in &*batch {
-            let is_allowed = match &entry.content.body {
-                _ if is_user => !state.has_left(entry) || !entry.content.body.is_item(),
-                Body::MemberKey { .. } => self.has_use(ledger, state, entry)?,
-                body => !body.is_item() && !body.is_key_material(),
-            };
-            refused.extend((!is_allowed).then_some(entry.id));
-        }
-        batch.retain(|one| !refused.contains(&one.entry.id));
-        Ok(!refused.is_empty())
-    }
-
-    /// Whether an entry's author gets past no link that has expired or is used up.
-    fn has_use(&self, ledger: &Ledger<'_, '_>, state: &Community, entry: &Entry) -> Result<bool> {
-        let terms = entry
-            .content
-            .pass
-            .and_then(|pass| state.links.get(&pass.link));
-        let Some(terms) = terms.filter(|_| !state.is_admitted(entry)) else {
-            return Ok(true);
-        };
-        let tag = member_tag(state.id, entry.author, entry.content.salt);
-        let uses = ledger.select(&Selection::Uses(terms.key))?;
-        Ok(uses
-            .iter()
-            .any(|one| one.entry.content.body == Body::Use { tag })
-            || terms.expires >= self.now && uses.len() < terms.limit() as usize)
-    }
-
-    /// Counts and stores a use in one transaction, so that a link admits no more people than it has uses.
-    fn join(&self, row: &CommunityRow, payload: Vec<u8>) -> Result<Option<Denial>> {
-        let entry = Entry::verify(&payload).ok();
-        let entry = entry.filter(|one| matches!(one.content.body, Body::Use { .. }));
-        let Some((key, entry)) = entry.and_then(|one| Some((one.content.pass?.link, one))) else {
-            return Ok(Some(Denial::NotFound));
-        };
-        self.edit(row, |ledger| {
-            if ledger.count(&Selection::Id(entry.id.0))? > 0 {
-                return Ok(None);
-            }
-            let state = ledger.state.as_deref();
-            let Some((state, terms)) =
-                state.and_then(|state| Some((state, state.links.get(&key)?)))
-            else {
-                let all = ledger.select(&Selection::State)?;
-                let is_about_it = |body: &Body| *body == Body::Revoke { link: key };
-                return Ok(Some(
-                    match all.iter().any(|one| is_about_it(&one.entry.content.body)) {
-                        true => Denial::Revoked,
-                        false => Denial::NotFound,
-                    },
-                ));
-            };
-            let managed = ledger.writer.private().document::<ManagedLink>(&terms.id)?;
-            Ok(if managed.is_some_and(|link| link.revoked.is_some()) {
-                Some(Denial::Revoked)
-            } else if terms.expires < self.now {
-                Some(Denial::Expired)
-            } else if ledger::uses(ledger.writer.private(), row, state, key)?
-                >= terms.limit() as usize
-            {
-                Some(Denial::UsedUp)
-            } else if is_full_group(ledger)? {
-                Some(Denial::GroupFull)
-            } else {
-                let rejection = ledger.receive(vec![Signed { entry, payload }])?;
-                rejection.map(|_| Denial::MirrorFull)
-            })
-        })
     }
 
     fn write_file(
@@ -372,15 +291,6 @@ impl Call<'_> {
     }
 }
 
-/// Whether a log is that of a group with as many members as it can have.
-fn is_full_group(ledger: &Ledger<'_, '_>) -> Result<bool> {
-    let Some(state) = ledger.state.as_deref().filter(|state| state.is_group()) else {
-        return Ok(false);
-    };
-    let most = ledger.count(&Selection::MemberKeys)? + state.invited().len();
-    Ok(most >= MAX_MEMBERS && ledger.seats(state)?.len() >= MAX_MEMBERS)
-}
-
 /// Adds what an action reads to its response, and the summary as of the same moment.
 fn read(
     reader: &Reader<'_>,
@@ -395,17 +305,15 @@ fn read(
             ..response
         });
     };
-    let select = |selection| private.community_entries(&row, &selection, PAGE_ENTRIES);
+    let select = |selection| read_page(private, &row, &selection);
     response.summary = private.community_summary(&row)?;
     match action {
         Action::Log { after, only_state } => {
-            let all = select(match only_state {
+            let (all, is_cut) = select(match only_state {
                 true => Selection::StateLog(*after),
                 false => Selection::Log(*after),
             })?;
-            let count = all.len();
-            let all = page(all);
-            let is_cut = all.len() < count || count == PAGE_ENTRIES;
+
             response.next = all
                 .last()
                 .filter(|_| is_cut)
@@ -414,7 +322,7 @@ fn read(
         }
         Action::History { before } => {
             let before = before.unwrap_or((MAX_MILLIS, [0xff; 16]));
-            response.entries = payloads(page(select(Selection::History(before))?));
+            response.entries = payloads(select(Selection::History(before))?.0);
         }
         Action::Buckets {} => response.sums = private.community_sums(&row)?,
         Action::Ids(bucket) => {
@@ -425,7 +333,7 @@ fn read(
         Action::Get(ids) => {
             let mut size = 0;
             for id in ids.0.as_chunks().0.iter().take(PAGE_ENTRIES) {
-                let mut found = select(Selection::Id(*id))?;
+                let mut found = select(Selection::Id(*id))?.0;
                 found.retain(|one| one.verdict != Verdict::Refused);
                 size += found.first().map_or(0, |one| one.payload.len());
                 if size > PAGE_BYTES {
@@ -445,7 +353,8 @@ fn read(
         | Action::Join(_)
         | Action::Ack(_)
         | Action::WriteFile { .. }
-        | Action::WriteLargeFile { .. } => {}
+        | Action::WriteLargeFile { .. }
+        | Action::Inheritance { .. } => {}
     }
     Ok(response)
 }

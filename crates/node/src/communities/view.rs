@@ -10,7 +10,7 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
     tox::Peer,
 };
-use ourspace_store::{CommunityRow, EntryKind, Reader, Selection, StoreError};
+use ourspace_store::{CommunityRow, EntryKind, Private, Reader, Selection, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +20,10 @@ use super::{
     page,
     progress::HolderState,
 };
-use crate::reading::read::{self, ReadError};
+use crate::{
+    messages::{ChatState, groups::Group},
+    reading::read::{self, ReadError},
+};
 
 /// Which members may post.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -73,6 +76,17 @@ pub struct ChatEntry {
 
 ourspace_store::redacted_debug!(ChatEntry);
 
+/// A chat inside a community.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ChildChat {
+    /// Its ID.
+    pub id: Peer,
+    /// Its name.
+    pub name: String,
+    /// Whether you are in it.
+    pub joined: bool,
+}
+
 /// A community that the user is in.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct CommunityView {
@@ -100,6 +114,8 @@ pub struct CommunityView {
     pub pins: Vec<Target>,
     /// The group chats that it lists.
     pub chats: Vec<ChatEntry>,
+    /// The chats inside it that you are in or can join, by name.
+    pub child_chats: Vec<ChildChat>,
     /// Its web page on your mirror.
     pub page: Option<String>,
     /// Whether its web pages have a Join button whose link still admits people.
@@ -203,6 +219,44 @@ fn moderators(state: &Community) -> Vec<Account> {
     accounts
 }
 
+fn child_chats(
+    private: Private<'_>,
+    own: Account,
+    state: &Community,
+) -> Result<Vec<ChildChat>, StoreError> {
+    let chat = |id: Peer, name: &str, joined| {
+        (
+            id,
+            ChildChat {
+                id,
+                name: name.to_owned(),
+                joined,
+            },
+        )
+    };
+    let mut all = BTreeMap::from_iter(
+        state
+            .listed
+            .iter()
+            .map(|(id, listing)| chat(id.peer(), &listing.name, false)),
+    );
+    for group in Group::all(private)?
+        .iter()
+        .filter(|group| group.parent == Some(state.id))
+    {
+        if let state @ (ChatState::Joined | ChatState::Invited) = group.state(own) {
+            all.extend([chat(
+                group.id.peer(),
+                &group.name,
+                state == ChatState::Joined,
+            )]);
+        }
+    }
+    let mut all = Vec::from_iter(all.into_values());
+    all.sort_by_cached_key(|chat| chat.name.to_lowercase());
+    Ok(all)
+}
+
 pub(crate) fn community(
     reader: &Reader<'_>,
     own: Account,
@@ -236,6 +290,7 @@ pub(crate) fn community(
         banned: Vec::new(),
         pins: Vec::new(),
         chats: Vec::new(),
+        child_chats: Vec::new(),
         page: None,
         join_button: false,
         state: standing(state.as_deref(), membership, own),
@@ -291,6 +346,9 @@ pub(crate) fn community(
         link: one.link,
     };
     view.chats = state.chats.iter().cloned().map(chat).collect();
+    if matches!(view.state, MemberState::Member | MemberState::Moderator) {
+        view.child_chats = child_chats(private, own, &state)?;
+    }
     view.rules.clone_from(&state.rules);
     if !state.name.is_empty() {
         view.name.clone_from(&state.name);

@@ -24,7 +24,7 @@ use crate::{
     communities::{
         ledger::{Ledger, MAX_BYTES, Signed},
         membership::{Backfill, Membership},
-        paging::{PAGE_ENTRIES, page, payloads},
+        paging::{payloads, read_page},
         progress::{HolderState, Progress},
         readers::Caller,
     },
@@ -43,6 +43,7 @@ const LATE_COMPARE_DELAY: Backoff =
     Backoff::new(SUMMARY_DELAY.saturating_mul(2), Duration::from_mins(10));
 /// The shortest time between two checks of what is to be signed without the user.
 const MAINTENANCE_INTERVAL: Millis = 2_000;
+const INTRODUCTION_RETRY: Millis = 10_000;
 /// How long the holder that supplies the history may pause before another takes over.
 const BACKFILL_TIMEOUT: Millis = 15_000;
 
@@ -193,13 +194,12 @@ impl Exchange<'_> {
             sent: row.delivered,
             ..Progress::default()
         });
-        let unsent =
-            private.community_entries(&row, &Selection::Local(progress.sent), PAGE_ENTRIES)?;
+        let (unsent, _) = read_page(private, &row, &Selection::Local(progress.sent))?;
         Ok(Some(Stored {
             membership,
             row,
             progress,
-            unsent: page(unsent),
+            unsent,
         }))
     }
 
@@ -294,7 +294,14 @@ impl Exchange<'_> {
             ) {
                 (false, _) => self.introduce().await?,
                 (true, false) => self.send(&row, progress, unsent).await?,
-                (true, true) => return Ok(false),
+                (true, true) => {
+                    // A chat's holder may not have seen the user join its community yet.
+                    if membership.shared.parent.is_some() && membership.left.is_none() {
+                        self.remote.has_introduced = false;
+                        self.wake_at(self.node.now() + INTRODUCTION_RETRY);
+                    }
+                    return Ok(false);
+                }
             }
         } else if let Some(code) = membership.guest_code.as_ref().filter(|_| summary.is_some()) {
             self.take_place(code).await?;

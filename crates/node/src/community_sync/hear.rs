@@ -111,7 +111,7 @@ impl Communities<'_> {
         (self.holders_of(id).iter()).any(|one| connected.contains(&one.address.peer))
     }
 
-    fn connected_peers(self) -> Vec<String> {
+    pub(super) fn connected_peers(self) -> Vec<String> {
         let node = self.0.host_call::<NodeAddresses>(HostCall::Addresses);
         node.unwrap_or_default().connected
     }

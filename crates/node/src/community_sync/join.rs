@@ -62,14 +62,17 @@ impl Exchange<'_> {
 
     /// Makes a user who has been let in a guest of their link's mirror. They can do without one.
     pub(super) async fn take_place(&self, code: &str) -> Result<()> {
-        self.change_membership(|one| one.guest_code = None)?;
+        self.change_membership(|membership| {
+            membership.guest_code = None;
+            membership.begin_pairing(self.node.now());
+        })?;
         let hosts = self.node.hosts();
         if matches!(hosts.has_active(), Ok(false))
             && let Err(error) = Box::pin(hosts.add_as_guest(code, false)).await
         {
             tracing::debug!(%error, "could not become a guest of the link's mirror");
         }
-        Ok(())
+        self.change_membership(|membership| membership.pairs_until = 0)
     }
 
     /// Shows a holder of a private log that the user is a member.

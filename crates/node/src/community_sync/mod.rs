@@ -17,6 +17,7 @@ mod compare;
 mod exchange;
 mod files;
 mod hear;
+mod inheritance;
 mod join;
 mod large_files;
 pub(crate) mod peers;

@@ -58,21 +58,28 @@ pub(super) const MAX_WANTED: usize = 1_000;
 const MAX_MIRRORS: usize = 128;
 
 fn holder<'m>(all: &'m mut BTreeMap<String, Holder>, peer: &str) -> &'m mut Holder {
-    all.entry(peer.to_owned()).or_insert_with(|| Holder {
-        address: MirrorAddress {
-            peer: peer.to_owned(),
-            trusted: Vec::new(),
-            reported: Vec::new(),
-        },
-        is_own: false,
-        account: None,
-        announcer: None,
-        is_peer_of_mirror: false,
-        communities: BTreeSet::new(),
-        private: BTreeSet::new(),
-        epoch: 0,
-        deliveries: BTreeMap::new(),
-    })
+    all.entry(peer.to_owned())
+        .or_insert_with(|| Holder::new(peer))
+}
+
+impl Holder {
+    pub(super) fn new(peer: &str) -> Self {
+        Self {
+            address: MirrorAddress {
+                peer: peer.to_owned(),
+                trusted: Vec::new(),
+                reported: Vec::new(),
+            },
+            is_own: false,
+            account: None,
+            announcer: None,
+            is_peer_of_mirror: false,
+            communities: BTreeSet::new(),
+            private: BTreeSet::new(),
+            epoch: 0,
+            deliveries: BTreeMap::new(),
+        }
+    }
 }
 
 impl Communities<'_> {
@@ -81,8 +88,17 @@ impl Communities<'_> {
     pub(crate) fn holders(self, only: Option<GroupId>) -> Result<BTreeMap<String, Holder>> {
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
-        let mut memberships = private.documents::<Membership>()?;
-        memberships.retain(|one| one.denial.is_none() && only.is_none_or(|id| id == one.id));
+        let mut memberships = match only {
+            Some(id) => Vec::from_iter(private.document::<Membership>(&id.0)?),
+            None => private.documents()?,
+        };
+        if let Some(parent) = only
+            .and(memberships.first())
+            .and_then(|chat| chat.shared.parent)
+        {
+            memberships.extend(private.document(&parent.0)?);
+        }
+        memberships.retain(|one| one.denial.is_none());
         let mut all = BTreeMap::new();
         for one in &memberships {
             for address in &one.shared.addresses {
@@ -120,6 +136,19 @@ impl Communities<'_> {
                         .then_some(announced.account);
                     holder.account = announced.addresses.is_empty().then_some(announced.account);
                     holder.communities.insert(one.id);
+                }
+            }
+        }
+        // A chat is at its community's mirrors. Its members' nodes are tried until it has named its own holders.
+        for chat in &memberships {
+            let Some(parent) = chat.shared.parent else {
+                continue;
+            };
+            let is_new = private.community(chat.id)?.is_none_or(|row| row.sum == 0)
+                || chat.backfill.is_some();
+            for holder in all.values_mut() {
+                if holder.communities.contains(&parent) && (is_new || holder.account.is_none()) {
+                    holder.communities.insert(chat.id);
                 }
             }
         }

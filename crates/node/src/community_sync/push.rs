@@ -19,11 +19,7 @@ use ourspace_store::{CommunityRow, Private, Selection, StoreError, StoredEntry};
 use tokio::sync::mpsc;
 
 use crate::{
-    communities::{
-        ledger,
-        paging::{PAGE_ENTRIES, page},
-        readers::Caller,
-    },
+    communities::{ledger, paging::read_page, readers::Caller},
     hosting::server::calls,
 };
 
@@ -293,12 +289,8 @@ impl Round<'_> {
         Ok(match self.ends.entry((row.id, after)) {
             btree_map::Entry::Occupied(known) => known.into_mut().as_ref(),
             btree_map::Entry::Vacant(place) => {
-                let all =
-                    self.private
-                        .community_entries(row, &Selection::Log(after), PAGE_ENTRIES)?;
-                let count = all.len();
-                let whole =
-                    Some(page(all)).filter(|page| page.len() == count && count < PAGE_ENTRIES);
+                let (all, is_cut) = read_page(self.private, row, &Selection::Log(after))?;
+                let whole = (!is_cut).then_some(all);
                 place.insert(whole).as_ref()
             }
         })

@@ -16,9 +16,12 @@ impl Communities<'_> {
     #[must_use]
     pub fn serve(self, peers: (&str, &str), call: &Call) -> Option<Response> {
         let caller = Caller::new(peers, call.proof.as_ref());
-        let response = self.as_holder(&caller, |holder| {
-            holder.answer(GroupId(call.id), &call.action)
-        });
+        let response = match &call.action {
+            Action::Inheritance { succession, skip } => {
+                self.list_inheritance(&caller, &succession.0, *skip)
+            }
+            action => self.as_holder(&caller, |holder| holder.answer(GroupId(call.id), action)),
+        };
         if matches!(call.action, Action::Put(_) | Action::Ack(_)) {
             self.changed();
         }

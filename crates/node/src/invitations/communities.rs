@@ -140,6 +140,12 @@ impl Invitations<'_> {
         let is_new = self.community(Some(id.peer()))?.is_none();
         let earlier = Group::load(self.0.home().store().read()?.private()?, id.peer())?;
         self.accept_community(invitation, text)?;
+        let update = |change: &dyn Fn(&mut Membership)| {
+            self.write(|_, writer| Ok(Membership::update(writer.private(), id, change)?))
+        };
+        if takes_place && guest_code(text).is_some() {
+            update(&|membership| membership.begin_pairing(self.0.now()))?;
+        }
         let is_answered = || {
             self.0.snapshot().is_ok_and(|snapshot| {
                 let has_posts = || {
@@ -176,17 +182,13 @@ impl Invitations<'_> {
         // A computer needs no place while it waits for approval.
         if !IN_BROWSER && self.community_state(id)?.awaits_approval {
             let code = guest_code(text).filter(|_| takes_place).map(str::to_owned);
-            return self.write(|_, writer| {
-                Ok(Membership::update(writer.private(), id, |one| {
-                    one.guest_code = code
-                })?)
-            });
+            return update(&|membership| membership.guest_code.clone_from(&code));
         }
         // A member can read and post without a mirror of their own.
         if let Err(error) = self.take_place(&link).await {
             tracing::debug!(%error, "could not become a guest of the link's mirror");
         }
-        Ok(())
+        update(&|membership| membership.pairs_until = 0)
     }
 
     /// What a community says about one of its links, if the user is a moderator and it is open.

@@ -2,6 +2,8 @@
 
 use ourspace_e2ee::group::MAX_PICTURE;
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use super::ChatError;
 use crate::publishing::attach;
@@ -36,4 +38,17 @@ pub(crate) fn shrink(image: Vec<u8>) -> Result<Vec<u8>, ChatError> {
         webp if webp.len() <= MAX_PICTURE => Ok(webp),
         _ => ourspace_media::icon(&image, 48).map_err(ChatError::Picture),
     }
+}
+
+/// Which members of a community are in one of its chats.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ChatAccess {
+    /// All are put in it, and may leave.
+    #[default]
+    Everyone,
+    /// Any of them can join.
+    Open,
+    /// Those whom an admin of the chat invites. The others do not see it.
+    Invitation,
 }

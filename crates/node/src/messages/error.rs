@@ -143,6 +143,22 @@ pub enum ChatError {
     /// The description is too long.
     #[error("a group's description can have at most 2,000 bytes")]
     Description,
+    /// The account is not in the chat's community.
+    #[error("{0} is not a member of this chat's community")]
+    NotInCommunity(Account),
+    /// An open chat needs a moderator.
+    #[error(
+        "only a moderator can create a chat that is open to the community; create one by invitation instead"
+    )]
+    NotModerator,
+    /// Too many open chats.
+    #[error("a community can have at most 20 chats that are open to its members")]
+    TooManyChats,
+    /// A chat inside a community has no links.
+    #[error(
+        "this chat is inside a community, and has no links of its own; invite people to the community"
+    )]
+    HasCommunity,
     /// Too many links.
     #[error("a group can have at most 50 open links; revoke one first")]
     TooManyLinks,

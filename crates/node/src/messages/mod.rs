@@ -61,8 +61,8 @@ pub(crate) mod waiting;
 pub use call_client::{
     CallAction, CallClient, CallError, CallFrames, CallState, CallView, Instruction,
 };
-pub use change::ChatChange;
 pub(crate) use change::shrink;
+pub use change::{ChatAccess, ChatChange};
 pub use error::{ChatError, MessageError};
 pub use files::OpenFile;
 pub use groups::{

@@ -285,6 +285,7 @@ pub(crate) fn receive(
             salt,
             holders,
             pass,
+            parent,
         } => {
             let invitation = invitations::Received {
                 id: group,
@@ -293,6 +294,7 @@ pub(crate) fn receive(
                 salt,
                 holders,
                 pass,
+                parent,
             };
             if !invitation.store(private, own, now)? {
                 return Ok(false);

@@ -1,5 +1,6 @@
 //! Public and private communities.
 
+mod chats;
 mod holders;
 mod limits;
 pub(crate) mod private;
@@ -8,4 +9,5 @@ mod scale;
 mod screens;
 pub(crate) mod sources;
 pub(crate) mod stores;
+mod successors;
 mod web;

@@ -2,10 +2,12 @@
 
 use std::{collections::BTreeSet, thread};
 
+use ourspace_e2ee::community::{Body, Entry};
 use serde_json::{Value, json};
 
 use crate::{
     chain::{list, text},
+    communities::stores::entries,
     messages::{
         chats::{agree, chat, group, refuses},
         direct::{second_device, without_tox},
@@ -118,6 +120,11 @@ fn a_club_joins_and_talks_while_its_organizer_is_off() {
             until(&what, || texts(node, id).contains(text));
         }
         assert_eq!(texts(node, id), said);
+        let is_a_node = |entry: &Entry| matches!(&entry.content.body, Body::Holder { addresses, .. } if addresses.is_empty());
+        assert!(
+            !entries(&node.shell, id).iter().any(is_a_node),
+            "a guest has announced its node"
+        );
     }
     members.iter_mut().for_each(close_laptop);
 

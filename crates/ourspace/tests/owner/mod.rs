@@ -164,3 +164,12 @@ pub(crate) fn reaches_reader(author: &Node, reader: &Node, post: &str) -> bool {
     });
     reads(reader, &author.account, post)
 }
+
+/// Whether a node has published a preference with some text in it.
+pub(crate) fn vault_has(node: &Node, part: &str) -> bool {
+    let home = ourspace_node::Home::open_reader(&node.shell.home()).unwrap();
+    let reader = home.store().read().unwrap();
+    let all: Vec<Value> = reader.settings_under("preferences/").unwrap();
+    all.iter()
+        .any(|entry| entry["unsent"] == false && entry.to_string().contains(part))
+}

@@ -2,8 +2,7 @@
 
 use std::{fs, process::Command};
 
-use ourspace_node::Home;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     chain::{list, text},
@@ -275,15 +274,7 @@ mod slow {
         send(&bea, id, "Before");
         chats::show(&[&lost], id, &["Before"]);
         until("the holder in her vault", || {
-            let home = Home::open_reader(&lost.shell.home()).unwrap();
-            let all: Vec<Value> = home
-                .store()
-                .read()
-                .unwrap()
-                .settings_under("preferences/")
-                .unwrap();
-            all.iter()
-                .any(|one| one["unsent"] == false && one.to_string().contains("offered"))
+            owner::vault_has(&lost, "offered")
         });
         catches_up(&bea, &lost, "Last");
         lost.kill();
@@ -294,20 +285,7 @@ mod slow {
         ada.kill();
 
         let successor = beside(phrases.recover().1, &bea);
-        until("the heir", || chats::group(&bea)["owner"] == bea.account);
-        assert!(
-            bea.shell
-                .run(&["chat", "show", id])
-                .err
-                .contains(&successor.account)
-        );
-        assert!(
-            Guest::enter(&bea.app)
-                .page(&format!("/messages/{id}/settings"))
-                .contains("Invite this new account")
-        );
-        chats::chat(&bea, &["add", id, &successor.account]);
-        chats::join(&successor, id);
+        chats::agree(&[&bea, &successor]);
         until("the handover", || {
             chats::group(&successor)["owner"] == successor.account
         });

@@ -162,7 +162,7 @@ pub enum Action {
     /// Reads the entries with these concatenated IDs.
     Get(Blob),
     Put(Vec<Blob>),
-    /// Stores a `use` entry, if its link has a use left.
+    /// Stores a `use` entry, if its link has a use left, or a `succeed`.
     Join(Blob),
     /// Says that the caller has the holder's log up to this number.
     Ack(u64),
@@ -182,6 +182,11 @@ pub enum Action {
         item: [u8; 10],
         offset: u64,
         bytes: Blob,
+    },
+    /// Lists the logs in which the caller can succeed the account of a succession (spec 6.2), after the first `skip`. The call's ID is ignored.
+    Inheritance {
+        succession: Blob,
+        skip: u64,
     },
 }
 

@@ -231,17 +231,37 @@ impl Private<'_> {
         selection: &Selection,
         limit: usize,
     ) -> Result<Vec<StoredEntry>> {
+        Ok(self.community_page(of, selection, limit, usize::MAX)?.0)
+    }
+
+    /// The first of those that fit in some bytes, and whether there may be more. The rest are not read.
+    pub fn community_page(
+        &self,
+        of: &CommunityRow,
+        selection: &Selection,
+        limit: usize,
+        mut bytes: usize,
+    ) -> Result<(Vec<StoredEntry>, bool)> {
         let (condition, order, values) = selection.sql();
         let sql = format!(
-            "SELECT position, verdict, payload FROM community_entry
-             WHERE community = ?1 AND {condition} ORDER BY {order} LIMIT ?"
+            "SELECT position, verdict, payload FROM community_entry WHERE community = ?1 AND {condition} ORDER BY {order} LIMIT ?"
         );
         let values = [of.number.into()].into_iter().chain(values);
-        self.all(
-            &sql,
+        let mut find = self.view.conn.prepare_cached(&sql)?;
+        let mut all = Vec::new();
+        for stored in find.query_and_then(
             params_from_iter(values.chain([most(limit).into()])),
             entry_of,
-        )
+        )? {
+            let stored = stored?;
+            let Some(left) = bytes.checked_sub(stored.payload.len()) else {
+                return Ok((all, true));
+            };
+            bytes = left;
+            all.push(stored);
+        }
+        let is_cut = all.len() == limit;
+        Ok((all, is_cut))
     }
 
     pub fn count_community_entries(

@@ -21,7 +21,8 @@ impl Private<'_> {
     pub fn put_large_file(
         &self,
         of: &CommunityRow,
-        (cid, size): (Cid, u64),
+        cid: Cid,
+        size: u64,
         sender: Account,
     ) -> Result<()> {
         let sql = "INSERT OR IGNORE INTO large_file VALUES (?, ?, ?, ?)";

@@ -1,7 +1,7 @@
 //! Routes for group chats. All of them need a token with the messages scope.
 
 use data_encoding::BASE64;
-use ourspace_node::messages::{ChatChange, MessageError};
+use ourspace_node::messages::{ChatAccess, ChatChange, MessageError};
 use ourspace_protocol::{account::Account, tox::Peer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -59,7 +59,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         "PUT",
         "/chats/{chat_id}/membership",
-        "Accept the invitation to a group.",
+        "Accept the invitation to a group, or join an open chat of a community.",
         Some("chat"),
         |call| change(call, ChatChange::Join),
     ),
@@ -119,9 +119,14 @@ pub(super) const ROUTES: &[Route] = &[
 pub(super) struct NewChat {
     /// 1 to 80 characters.
     name: String,
-    /// At most 49 addresses or names.
+    /// At most 999 addresses or names.
     #[serde(default)]
     members: Vec<String>,
+    /// The ID of the community to create it in.
+    community: Option<Peer>,
+    /// Which members of that community are in it. Only moderators can choose another than `invitation`.
+    #[serde(default)]
+    access: ChatAccess,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -172,12 +177,24 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn create(call: &ApiCall) -> Result<Answer, Problem> {
     needs_messages(call.access)?;
-    let NewChat { name, members } = call.object()?;
+    let NewChat {
+        name,
+        members,
+        community,
+        access,
+    } = call.object()?;
     let members: Vec<_> = members
         .iter()
         .map(|who| account(call, who))
         .collect::<Result<_, _>>()?;
-    Ok(Answer::of(&call.app.node.chats().create(&name, &members)?)?.made())
+    Ok(Answer::of(
+        &call
+            .app
+            .node
+            .chats()
+            .create_in(community, access, &name, &members)?,
+    )?
+    .made())
 }
 
 fn change(call: &ApiCall, change: ChatChange) -> Result<Answer, Problem> {

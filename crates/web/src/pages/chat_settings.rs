@@ -5,14 +5,15 @@ use std::sync::Arc;
 use askama::Template;
 use axum::{
     Form, Router,
-    extract::{DefaultBodyLimit, Multipart, Path},
+    extract::{DefaultBodyLimit, Multipart, Path, Query},
     http::header::{CACHE_CONTROL, CONTENT_TYPE},
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
 use ourspace_node::{
     api::ConversationChange,
-    messages::{ChatChange, ChatMember, ChatState, ChatView},
+    communities::{CommunityView, MemberState},
+    messages::{ChatAccess, ChatChange, ChatMember, ChatState, ChatView},
 };
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
@@ -144,22 +145,41 @@ fn configure(
 struct NewGroup {
     shell: Shell,
     contacts: Vec<Person>,
+    community: Option<CommunityView>,
 }
 
-fn new_group(request: &PageRequest) -> PageResult {
+#[derive(Deserialize)]
+struct Within {
+    community: Option<String>,
+}
+
+fn new_group(request: &PageRequest, Query(within): Query<Within>) -> PageResult {
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
-    let all = snapshot.contacts(&Default::default())?;
-    let accounts = all
-        .iter()
-        .filter(|one| one.state.is_active())
-        .filter_map(|one| one.account);
+    let id = within.community.as_deref().map(peer).transpose()?;
+    let community = id.map(|id| snapshot.community(id)).transpose()?;
+    let mut accounts: Vec<Account> = match id {
+        Some(id) => snapshot
+            .community_members(id)?
+            .iter()
+            .map(|member| member.account)
+            .collect(),
+        None => {
+            let all = snapshot.contacts(&Default::default())?.into_iter();
+            all.filter(|contact| contact.state.is_active())
+                .filter_map(|contact| contact.account)
+                .collect()
+        }
+    };
+    accounts.retain(|account| *account != request.node().account());
     let contacts = accounts
+        .into_iter()
         .map(|account| view.person(account))
         .collect::<Result<_, _>>()?;
     html(&NewGroup {
         shell: request.shell(&view, "messages", request.words.t("chat-new"))?,
         contacts,
+        community,
     })
 }
 
@@ -183,10 +203,17 @@ fn create(request: &PageRequest, Form(fields): Form<Vec<(String, String)>>) -> P
     let members: Vec<_> = values("whom")
         .map(|whom| account(request, whom))
         .collect::<Result<_, _>>()?;
+    let community = values("community").next().map(peer).transpose()?;
+    let access = match values("access").next() {
+        Some("everyone") => ChatAccess::Everyone,
+        Some("open") => ChatAccess::Open,
+        _ => ChatAccess::Invitation,
+    };
+    let name = values("name").next().unwrap_or_default();
     let chat = request
         .node()
         .chats()
-        .create(values("name").next().unwrap_or_default(), &members)?;
+        .create_in(community, access, name, &members)?;
     Ok(go(&format!("/messages/{}", chat.id)))
 }
 

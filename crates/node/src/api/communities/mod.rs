@@ -197,7 +197,8 @@ impl Communities<'_> {
                 ChatState::Left,
                 editor.ledger.now,
             )?)
-        })
+        })?;
+        self.0.chats().depart_from(id)
     }
 
     /// Reports a post in an encrypted direct message to its community's most senior moderators. Returns their number.
@@ -304,6 +305,10 @@ impl Communities<'_> {
         if !self.0.home().may_sign_unasked()? {
             return Ok(false);
         }
+        // Read first, so that a pairing that ends meanwhile is among the holders.
+        let known = Membership::load(self.0.home().store().read()?.private()?, id)?;
+        let is_pairing = known
+            .is_some_and(|known| known.guest_code.is_some() || known.pairs_until > self.0.now());
         let holders = self.own_holders()?;
         let mirrors = self.mirror_addresses(id)?;
         let identity = Identity::load(self.0.home())?;
@@ -315,15 +320,19 @@ impl Communities<'_> {
             }
             let mut editor = Editor::open(writer, &identity, id, now)?;
             editor.exchange_holders(&holders, &mirrors)?;
-            if editor.ledger.reader.is_none() {
+            if editor.ledger.reader.is_none() || editor.end_with_parent()? {
                 return Ok(false);
             }
+            editor.remember_holders()?;
+            editor.enter_chats()?;
             waiting::track_revocations(&editor, time)?;
             if !editor.may_act_unasked()? {
                 return Ok(false);
             }
             for (peer, addresses) in &holders {
-                editor.announce(peer, addresses)?;
+                if !is_pairing || !addresses.is_empty() {
+                    editor.announce(peer, addresses)?;
+                }
             }
             let is_group = editor.ledger.is_group();
             if is_group {
@@ -333,11 +342,22 @@ impl Communities<'_> {
             if freshness == Freshness::Behind {
                 return Ok(false);
             }
-            if is_group && freshness == Freshness::Synced {
+            let is_synced = freshness == Freshness::Synced;
+            if is_synced {
+                editor.retire_predecessor()?;
+            }
+            if editor.state()?.is_private() && editor.membership()?.shared.psk.is_none() {
+                // A successor waits for a member to give it the community's first secret.
+                return Ok(false);
+            }
+            if is_group && is_synced {
                 editor.rotate_prekey()?;
                 editor.tend_group()?;
             }
             editor.publish_key()?;
+            if is_synced {
+                editor.list_chats()?;
+            }
             editor.tend_keys()
         })
     }

@@ -10,7 +10,7 @@ use crate::{
     communities::{
         CommunityChange, Decision, MemberState, PostingMode,
         groups::messages,
-        membership::{self, id_of},
+        membership::{self, Membership, id_of},
     },
     handle::{Gate, offload::offload},
     home::held::Scope,
@@ -71,6 +71,17 @@ impl Gate<'_> {
 
     /// Asks a group's holders before its messages are encrypted; `None` if those have to wait.
     pub(crate) async fn ask_to_write(self, id: GroupId) -> Result<Option<Clearance>> {
+        let membership = Membership::load(self.0.home().store().read()?.private()?, id)?;
+        let Some(parent) = membership.and_then(|membership| membership.shared.parent) else {
+            return self.ask_for_removals(id).await;
+        };
+        // A ban in the community also ends a membership of its chat.
+        let both = futures::future::join(self.ask_for_removals(id), self.ask_for_removals(parent));
+        let (chat, community) = Box::pin(both).await;
+        Ok(community?.and(chat?))
+    }
+
+    async fn ask_for_removals(self, id: GroupId) -> Result<Option<Clearance>> {
         let scope = Scope::Community(id);
         if self.due(scope)?.iter().any(|one| one.action.shuts_out())
             || self.awaits_revocation(scope, &Action::Relay)?

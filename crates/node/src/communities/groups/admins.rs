@@ -60,6 +60,9 @@ impl Editor<'_, '_> {
 
     pub(crate) fn check_new_link(&mut self) -> Result<()> {
         self.check_admin()?;
+        if self.state()?.parent.is_some() {
+            return refuse(ChatError::HasCommunity);
+        }
         let open = self
             .state()?
             .links
@@ -124,6 +127,7 @@ impl Editor<'_, '_> {
         ));
         self.check_room(new.len())?;
         for &account in &new {
+            self.check_in_parent(account)?;
             if writer.denies_account(account)? {
                 return refuse(MessageError::Blocked(account));
             } else if let Some(moved) = successors::suspension(writer.private(), account)? {

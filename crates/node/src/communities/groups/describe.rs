@@ -87,6 +87,7 @@ impl Ledger<'_, '_> {
         let mut group = known.unwrap_or(Group::new(id, &membership.shared.name, ChatState::Joined));
         group.awaits_approval = membership.awaits_approval && membership.denial.is_none();
         group.refusal = membership.denial;
+        group.parent = membership.shared.parent;
         group.state = if membership.denial.is_some() {
             ChatState::Left
         } else {
@@ -182,6 +183,10 @@ impl Ledger<'_, '_> {
             group.picture = Blob(state.picture.clone());
         }
         group.timer = state.timer;
+        group.admission = state
+            .parent
+            .map(|parent| parent.admission)
+            .unwrap_or_default();
         group.retired.clone_from(&state.retired);
         // The heir of an ownerless group is shown as its owner, even before their device has claimed it.
         group.owner = state
@@ -212,7 +217,9 @@ impl Ledger<'_, '_> {
                     Body::Leave {} if is_gone(&entry.author) => {
                         (Some(entry.author), entry.author, Occurrence::Left)
                     }
-                    Body::Ban { account, .. } | Body::Retire { account, .. }
+                    Body::Ban { account, .. }
+                    | Body::Retire { account, .. }
+                    | Body::Expel { account, .. }
                         if is_gone(&account) =>
                     {
                         (Some(account), account, Occurrence::Removed)

@@ -2,16 +2,15 @@
 
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, Entry, Verdict, group_id},
+    community::{Body, Entry, Parent, Verdict, group_id},
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::Writer;
 
-use super::{Result, admins::refuse};
+use super::{Result, admins::refuse, children};
 use crate::{
     communities::{
         editor::{Editor, name_of},
-        holders,
         ledger::{self, Ledger},
         membership::{self, Membership},
     },
@@ -29,6 +28,7 @@ impl<'t, 'w> Editor<'t, 'w> {
         identity: &'t Identity,
         name: &str,
         members: &[Account],
+        parent: Option<Parent>,
         now: Millis,
     ) -> Result<Self> {
         let Ok(name) = name_of(name) else {
@@ -36,17 +36,22 @@ impl<'t, 'w> Editor<'t, 'w> {
         };
         let mut rng = attach::rng()?;
         let salt = MessageId(rng.bytes());
-        let id = group_id(identity.account, salt);
+        let id = parent.map_or(group_id(identity.account, salt), |parent| {
+            parent.chat_id(identity.account, salt)
+        });
         let mut membership = Membership::of_group(id, &name, now);
         membership.backfill = None;
+        membership.shared.parent = parent.map(|parent| parent.id);
         membership.shared.salt = Some(MessageId(rng.bytes()));
         membership.begin(writer.private())?;
         let mut editor = Self::open(writer, identity, id, now)?;
-        editor.sign(vec![membership.content(Body::Create {
+        let mut create = membership.content(Body::Create {
             salt,
             psk: None,
             no_history: true,
-        })])?;
+        });
+        create.parent = parent.map(Box::new);
+        editor.sign(vec![create])?;
         editor.publish_key()?;
         editor.change_group(ChatChange::Rename(name))?;
         editor.add(members)?;
@@ -58,6 +63,7 @@ impl<'t, 'w> Editor<'t, 'w> {
 fn offered(writer: &Writer<'_>, group: &Group, now: Millis) -> Result<Membership> {
     let mut new = Membership::of_group(group.id, &group.name, now);
     new.shared.salt = group.invitation.as_ref().map(|one| one.salt);
+    new.shared.parent = group.parent;
     new.offer(group.offered.clone());
     membership::forget(writer, group.id)?;
     Ok(new)
@@ -65,6 +71,9 @@ fn offered(writer: &Writer<'_>, group: &Group, now: Millis) -> Result<Membership
 
 /// Accepts an invitation. The device then lets itself in at a holder.
 pub(crate) fn accept(writer: &Writer<'_>, own: Account, group: &Group, now: Millis) -> Result<()> {
+    group.parent.map_or(Ok(()), |parent| {
+        children::check_parent(writer.private(), own, parent)
+    })?;
     let mut membership = offered(writer, group, now)?;
     membership.keys.owes_key = true;
     membership.begin(writer.private())?;
@@ -102,38 +111,6 @@ pub(crate) fn decline(
 }
 
 impl Editor<'_, '_> {
-    /// Keeps some of the other members' holders in the membership, where a restored device finds them.
-    fn remember_holders(&mut self) -> Result<()> {
-        let Some(state) = self.ledger.state.clone() else {
-            return Ok(());
-        };
-        let old = &self.membership()?.shared.offered;
-        let mut kept = old.clone();
-        kept.retain(|(account, _)| !state.bans.contains_key(account));
-        let others = holders::announced(&state).into_iter().filter(|one| {
-            one.account != self.own && !kept.iter().any(|(_, address)| address.ends_with(one.peer))
-        });
-        let new = Vec::from_iter(
-            others
-                .take(MAX_HOLDERS.saturating_sub(kept.len()))
-                .map(|one| {
-                    let address = one.addresses.first().cloned();
-                    (
-                        one.account,
-                        address.unwrap_or_else(|| format!("/p2p/{}", one.peer)),
-                    )
-                }),
-        );
-        let mut membership = self.membership()?.clone();
-        membership.shared.offered = kept;
-        membership.offer(new);
-        if membership.shared.offered != *old {
-            self.ledger
-                .change_membership(|one| one.shared.offered = membership.shared.offered)?;
-        }
-        Ok(())
-    }
-
     /// Whether a link lets an account in without approval.
     fn would_admit(&self, account: Account, link: Account) -> Result<bool> {
         let state = self.state()?;
@@ -178,7 +155,7 @@ impl Editor<'_, '_> {
         if !offered.is_empty() {
             self.ledger.change_membership(|one| one.offer(offered))?;
         }
-        self.remember_holders()?;
+
         let mut holders = Vec::new();
         for (peer, addresses) in own {
             // A phone needs the WebSocket address, and a computer can use that too.

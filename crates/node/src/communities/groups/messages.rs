@@ -95,7 +95,7 @@ impl Editor<'_, '_> {
             && private.has_file(cid)?
         {
             match size > FILE_BYTES {
-                true => private.put_large_file(&self.ledger.row, (cid, size), self.own)?,
+                true => private.put_large_file(&self.ledger.row, cid, size, self.own)?,
                 false => private.note_community_file(&self.ledger.row, cid, size)?,
             }
         }

@@ -6,11 +6,13 @@
 //! messages    encrypts the user's messages, and shows those of others
 //! admins      what admins decide
 //! owners      handovers, and what happens when a member leaves or moves
+//! children    the chats inside a community
 //! describe    keeps the conversation in step with the log
 //! conversion  the groups of version 0.5
 //! ```
 
 mod admins;
+pub(crate) mod children;
 pub(crate) mod conversion;
 mod describe;
 pub(crate) mod entering;

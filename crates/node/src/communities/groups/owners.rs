@@ -1,12 +1,12 @@
 //! Hands a group over, and finds it a new owner when its owner leaves or moves (spec 16.5).
 
 use ourspace_e2ee::community::{Body, Content, MAX_TERMS};
-use ourspace_protocol::{account::Account, time::MAX_MILLIS};
+use ourspace_protocol::account::Account;
 use ourspace_store::Selection;
 
 use super::{Result, admins::refuse, describe::heir};
 use crate::{
-    communities::editor::{Editor, lists},
+    communities::editor::Editor,
     identity::successors::{self, MoveState},
     messages::ChatError,
 };
@@ -96,6 +96,11 @@ impl Editor<'_, '_> {
         if state.owner().is_none_or(|term| term.account != self.own) {
             return Ok(());
         }
+        self.follow_moderators()?;
+        let state = self.state()?;
+        if state.owner().is_none_or(|term| term.account != self.own) {
+            return Ok(());
+        }
         // An appointment outlasts a membership, so an admin who has left without resigning is dismissed.
         let members = self.group()?.members;
         let active = state.appointments.values().filter(|one| one.is_active());
@@ -123,21 +128,5 @@ impl Editor<'_, '_> {
             self.hand_over(successor)?;
         }
         Ok(())
-    }
-
-    fn retire(&mut self, account: Account, proof: &[u8]) -> Result<()> {
-        let kept = self
-            .ledger
-            .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
-        let membership = self.membership()?;
-        let content = |keep| {
-            membership.content(Body::Retire {
-                account,
-                proof: proof.to_vec(),
-                keep,
-            })
-        };
-        let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
-        self.sign(keep.into_iter().map(content).collect())
     }
 }

@@ -7,7 +7,7 @@ use ourspace_e2ee::{
 };
 use ourspace_store::{Selection, StoredEntry};
 
-use super::Result;
+use super::{Result, children};
 use crate::{
     communities::{CommunityError, editor::Editor, ledger::Signed, secrets::Secrets},
     home::catch_up::CatchUp,
@@ -100,9 +100,14 @@ impl Editor<'_, '_> {
             withdrawn: false,
             prekey,
         });
+        if let Some(parent) = self.membership()?.shared.parent {
+            content.parent =
+                children::citation(self.ledger.writer.private(), parent)?.map(Box::new);
+        }
         let is_same = |one: &StoredEntry| {
             let old = &one.entry.content;
             (&old.body, old.pass, old.salt) == (&content.body, content.pass, content.salt)
+                && (content.parent.is_none() || old.parent == content.parent)
         };
         if let Some(stored) = published.into_iter().find(is_same) {
             return Ok(stored.payload);

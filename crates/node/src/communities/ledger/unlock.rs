@@ -36,7 +36,17 @@ impl Ledger<'_, '_> {
         shared.is_private = community.is_private();
         if let Some(graph) = &community.keys {
             let link = shared.link_secret.as_ref();
-            shared.psk = shared.psk.take().or_else(|| graph.psk(link?));
+            let inherited = || {
+                shared
+                    .secrets
+                    .iter()
+                    .find_map(|secret| graph.inherited_psk(secret, &group_psk(community.id)))
+            };
+            shared.psk = shared
+                .psk
+                .clone()
+                .or_else(|| graph.psk(link?))
+                .or_else(inherited);
             let own = reader.membership.keys.own.iter().map(|(_, secret)| secret);
             let secrets = shared.secrets.iter().chain(link).chain(own);
             let secrets = Vec::from_iter(secrets.map(|key| Secret {

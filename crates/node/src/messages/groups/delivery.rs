@@ -17,7 +17,8 @@ pub(crate) fn send(
     writer: &Writer<'_>,
     own: Account,
     group: &Group,
-    (text, body): (String, MessageBody),
+    text: String,
+    body: MessageBody,
     mut details: Details,
     now: Millis,
 ) -> Result<MessageId, ChatError> {

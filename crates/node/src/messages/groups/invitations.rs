@@ -53,6 +53,7 @@ pub(in crate::messages) fn all(
                 salt,
                 holders: holders.clone(),
                 pass: group.pass.filter(|_| !group.has_log),
+                parent: group.parent,
             };
             all.push((to, name, request));
         }
@@ -68,6 +69,7 @@ pub(in crate::messages) struct Received {
     pub(in crate::messages) salt: MessageId,
     pub(in crate::messages) holders: Vec<String>,
     pub(in crate::messages) pass: Option<Pass>,
+    pub(in crate::messages) parent: Option<GroupId>,
 }
 
 impl Received {
@@ -103,6 +105,7 @@ impl Received {
                 group.state = ChatState::Invited;
                 group.name = name;
                 group.refusal = None;
+                group.parent = self.parent;
                 group.invitation = Some(Invitation { from, salt });
             }
             // Only those whom the group knows can change what the user has, or lead them to other holders.

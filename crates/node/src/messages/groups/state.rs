@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{
     chat::MessageId,
+    community::Admission,
     group::{GroupId, Pass},
 };
 use ourspace_protocol::{
@@ -66,6 +67,10 @@ pub(crate) struct Member {
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Group {
     pub(crate) id: GroupId,
+    /// The community that it is in, and which of its members can join.
+    pub(crate) parent: Option<GroupId>,
+    #[serde(default)]
+    pub(crate) admission: Admission,
     pub(crate) state: ChatState,
     pub(crate) name: String,
     pub(crate) description: String,
@@ -108,6 +113,8 @@ impl Group {
     pub(crate) fn new(id: GroupId, name: &str, state: ChatState) -> Self {
         Self {
             id,
+            parent: None,
+            admission: Admission::default(),
             state,
             name: name.to_owned(),
             description: String::new(),

@@ -23,6 +23,9 @@ pub struct ChatView {
     pub id: Peer,
     /// Its name.
     pub name: String,
+    /// The community that it is in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub community: Option<Peer>,
     /// What its admins say about it, as plain text; may be empty.
     pub description: String,
     /// The user's place in it.
@@ -156,6 +159,7 @@ impl ChatView {
         Ok(Self {
             id: group.id.peer(),
             name: group.name.clone(),
+            community: group.parent.map(|id| id.peer()),
             description: clean::text(&group.description),
             state: group.state(own),
             owner: group.owner,

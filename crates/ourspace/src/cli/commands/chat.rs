@@ -2,10 +2,10 @@
 
 use std::{io::Read as _, path::PathBuf, process::ExitCode};
 
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use ourspace_node::{
     api::Node,
-    messages::{ChatChange, ChatError, ChatState, ChatView},
+    messages::{ChatAccess, ChatChange, ChatError, ChatState, ChatView},
     publishing::attach,
 };
 use ourspace_protocol::{account::Account, tox::Peer};
@@ -37,15 +37,34 @@ pub(crate) struct Arguments {
     action: Option<Action>,
 }
 
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum Access {
+    /// All are put in it
+    #[default]
+    Everyone,
+    /// Any can join
+    Open,
+    /// Those whom you invite
+    Invitation,
+}
+
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Create a group and invite its members
-    #[command(after_help = "Examples:\n  ourspace chat create Family example.org")]
+    #[command(
+        after_help = "Examples:\n  ourspace chat create Family example.org\n  ourspace chat create Altos --community Choir --access open"
+    )]
     Create {
         /// Its name
         name: String,
         /// The people to invite
         who: Vec<String>,
+        /// Create it inside this community, by ID or name
+        #[arg(long, value_name = "ID")]
+        community: Option<String>,
+        /// Which of the community's members are in it
+        #[arg(long, value_enum, default_value_t, requires = "community")]
+        access: Access,
     },
     /// List your groups and invitations
     #[command(after_help = "Examples:\n  ourspace chat list --json")]
@@ -56,7 +75,7 @@ enum Action {
         /// The group's ID or name
         id: String,
     },
-    /// Accept an invitation
+    /// Accept an invitation, or join an open chat of a community
     #[command(after_help = "Examples:\n  ourspace chat join Family")]
     Join {
         /// The group's ID or name
@@ -157,10 +176,24 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             )?;
             return Ok(ExitCode::SUCCESS);
         }
-        Some(Action::Create { name, who }) => {
+        Some(Action::Create {
+            name,
+            who,
+            community,
+            access,
+        }) => {
+            let community = community
+                .as_ref()
+                .map(|text| super::community::find(&reader, text))
+                .transpose()?;
+            let access = match access {
+                Access::Everyone => ChatAccess::Everyone,
+                Access::Open => ChatAccess::Open,
+                Access::Invitation => ChatAccess::Invitation,
+            };
             let members = accounts(who)?;
             let node = context.signing_node()?;
-            let chat = node.chats().create(name, &members)?;
+            let chat = node.chats().create_in(community, access, name, &members)?;
             message::explain(context, &node)?;
             return show(context, &chat);
         }
@@ -223,11 +256,21 @@ fn add(context: &Context, id: Peer, accounts: Vec<Account>) -> Result<ChatChange
 }
 
 pub(super) fn find(node: &Node, text: &str) -> Result<Peer, Failure> {
-    let mut named = node.snapshot()?.chats()?;
-    named.retain(|one| ourspace_node::api::NameQuery::new(text).is(&one.name));
+    let snapshot = node.snapshot()?;
+    let own = snapshot
+        .chats()?
+        .into_iter()
+        .map(|chat| (chat.id, chat.name));
+    let inside = snapshot
+        .communities()?
+        .into_iter()
+        .flat_map(|community| community.child_chats);
+    let mut named = Vec::from_iter(own.chain(inside.map(|chat| (chat.id, chat.name))));
+    named.retain(|(_, name)| ourspace_node::api::NameQuery::new(text).is(name));
+    named.dedup_by_key(|(id, _)| *id);
     match (text.parse(), &named[..]) {
         (Ok(id), _) => Ok(id),
-        (_, [one]) => Ok(one.id),
+        (_, [(id, _)]) => Ok(*id),
         (_, []) => Err(ChatError::Unknown.into()),
         _ => Err(Failure::usage(
             "several groups have that name; use an ID from `ourspace chat list`",

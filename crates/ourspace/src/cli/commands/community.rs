@@ -281,6 +281,14 @@ fn describe(view: &CommunityView) -> String {
     );
     let chat = |one: &ChatEntry| format!("chat: {} {}", harmless(&one.name), harmless(&one.link));
     lines.extend(view.chats.iter().map(chat));
+    lines.extend(view.child_chats.iter().map(|chat| {
+        let hint = if chat.joined {
+            ""
+        } else {
+            "; join with `ourspace chat join`"
+        };
+        format!("chat: {} {}{hint}", harmless(&chat.name), chat.id)
+    }));
     lines.push(format!(
         "other nodes and mirrors within reach: {}",
         view.holders
