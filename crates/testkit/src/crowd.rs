@@ -4,7 +4,9 @@
 
 use ourspace_e2ee::{
     Rng,
-    community::{Body, Community, Content, Entry, KeyId, Keyring, Secret, public_key},
+    community::{
+        Body, Community, Content, Entry, KeyId, Keyring, Prekey, Recipient, Secret, public_key,
+    },
     group::{GroupId, Pass},
     invitation::Invitation,
     post::FileKeys,
@@ -45,15 +47,6 @@ impl Crowd {
         size: usize,
     ) -> Self {
         let id = invitation.group.as_ref().unwrap().0;
-        let member = |number| {
-            let [wallet, device] =
-                ["wallet", "device"].map(|key| TestKey::named(&format!("{key} {number}")));
-            Member {
-                grant: sign_grant(grant(&wallet, &device), &wallet),
-                pass: Pass::new(link_key, id, wallet.address(), 0).unwrap(),
-                device,
-            }
-        };
         let keys = Community::of(id, state).unwrap().keys.map(|graph| {
             let secret = invitation.ticket.community_secret();
             let mut keyring = Keyring::default();
@@ -69,11 +62,51 @@ impl Crowd {
             (*graph.heads.first().unwrap(), keyring)
         });
         Self {
+            keys,
+            ..Self::without_keys(invitation, link_key, size)
+        }
+    }
+
+    /// The same where the link opens no keys, as in a group.
+    #[must_use]
+    pub fn without_keys(invitation: &Invitation, link_key: &dyn Signer, size: usize) -> Self {
+        let id = invitation.group.as_ref().unwrap().0;
+        let member = |number| {
+            let [wallet, device] =
+                ["wallet", "device"].map(|key| TestKey::named(&format!("{key} {number}")));
+            Member {
+                grant: sign_grant(grant(&wallet, &device), &wallet),
+                pass: Pass::new(link_key, id, wallet.address(), 0).unwrap(),
+                device,
+            }
+        };
+        Self {
             id,
             members: (0..size).map(member).collect(),
-            keys,
+            keys: None,
             rng: Rng::new([1; 32]),
         }
+    }
+
+    /// The payloads of their first prekeys in a group.
+    pub fn prekeys(mut self, now: Millis) -> impl Iterator<Item = Vec<u8>> {
+        (0..self.members.len()).map(move |number| {
+            let Recipient { key, xwing } = Recipient::of(&self.rng.key(), true).unwrap();
+            let prekey = xwing.map(|xwing| Prekey {
+                serial: 0,
+                xwing,
+                first: true,
+            });
+            self.sign(
+                number,
+                now,
+                Body::MemberKey {
+                    key,
+                    withdrawn: false,
+                    prekey,
+                },
+            )
+        })
     }
 
     /// The first member's proof for two empty peer IDs. Once a holder has that member's key, it takes the rest from them.

@@ -13,6 +13,7 @@ const VARIABLE: &str = "OURSPACE_BENCH_PEERS";
 /// The peers that a benchmark needs in addition to those of the tests.
 pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
     match bench {
+        "chats" => Ok(vec![pypi::matrix()?]),
         "ingest" => Ok(vec![pypi::ingest()?, npm::ingest()?]),
         "pages" | "website" => Ok(vec![npm::lighthouse()?]),
         _ => Ok(Vec::new()),

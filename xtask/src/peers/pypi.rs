@@ -85,6 +85,18 @@ pub(super) fn ingest() -> Result<Part> {
     )
 }
 
+/// A Matrix server and client, to compare group chats with.
+pub(super) fn matrix() -> Result<Part> {
+    const PINS: &str = "requirements-matrix.txt";
+    Part::new(
+        "matrix",
+        "PyPI",
+        "80 MB download, 280 MB on disk",
+        &[PINS],
+        |folder| environment(folder, "venv", PINS),
+    )
+}
+
 /// Zig as a C compiler and linker for other systems.
 pub(super) fn zig() -> Result<Part> {
     const PINS: &str = "requirements-zig.txt";
