@@ -2,7 +2,7 @@
 
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, CONVERTED, Community, Content, Entry, FOUNDER, Verdict},
+    community::{Admission, Body, CONVERTED, Community, Content, Entry, FOUNDER, Parent, Verdict},
     group::{GroupId, Operation},
 };
 use ourspace_protocol::account::Account;
@@ -167,6 +167,45 @@ fn a_later_device_gets_a_key_whose_predecessor_is_lost() {
     bea.key(stage);
     restored.receive(stage, &stage.all);
     assert_eq!(texts(&restored.keyring, &stage.all), ["since"]);
+}
+
+#[test]
+fn in_a_communitys_chat_a_newcomer_reads_the_history_also_after_its_prekeys_are_erased() {
+    let stage = &mut Stage::new(0, false);
+    let parent = Parent {
+        id: GroupId([1; 32]),
+        admission: Admission::Open,
+        pass: None,
+        salt: None,
+    };
+    let mut ada = Device::new(0, 0);
+    let create = Content {
+        parent: Some(Box::new(parent)),
+        ..stage.cast.creation().content
+    };
+    let create = ada.sign(stage, create);
+    ada.log.push(create);
+    for week in 0..5 {
+        ada.publish(stage);
+        ada.post(stage, &format!("week {week}"));
+        let oldest = ada.serial.saturating_sub(2);
+        ada.secrets.retain(|secret| secret.serial >= Some(oldest));
+        ada.keyring.erase_before(oldest);
+        ada.learn(stage, &[]);
+    }
+    let [mut bea, mut cy] = [1, 2].map(|person| Device::new(person, 0));
+    for device in [&mut bea, &mut cy] {
+        device.join(stage, &stage.all.clone());
+    }
+    ada.receive(stage, &stage.all);
+    ada.key(stage);
+    cy.receive(stage, &stage.all);
+    ada.ban(stage, 2);
+    ada.post(stage, "without Cy");
+    for (device, count) in [(&mut bea, 6), (&mut cy, 5)] {
+        device.receive(stage, &stage.all);
+        assert_eq!(texts(&device.keyring, &stage.all).len(), count);
+    }
 }
 
 #[test]

@@ -109,7 +109,7 @@ pub enum Body {
         /// In a private community: the check value of its pre-shared key.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         psk: Option<MessageId>,
-        /// Whether it is a group, in which newcomers get no earlier keys, and devices erase theirs.
+        /// Whether it is a group. Unless that has a parent, newcomers get no earlier keys.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         no_history: bool,
     },

@@ -12,7 +12,7 @@ use crate::{chat::MessageId, group::Operation};
 
 impl Community {
     pub fn is_group(&self) -> bool {
-        self.keys.as_ref().is_some_and(|keys| !keys.has_history)
+        self.keys.as_ref().is_some_and(|keys| !keys.has_history) || self.parent.is_some()
     }
 
     /// The owner, unless they have left or moved.

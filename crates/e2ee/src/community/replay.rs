@@ -167,7 +167,7 @@ impl Community {
         // Who is a member depends on the links, and those on the bans that the keys name.
         let graph = |community: &Self| {
             let judged = Vec::from_iter(entries.iter().map(|one| (*one, community.standing(one))));
-            KeyGraph::of(psk, !origin.is_group, &judged)
+            KeyGraph::of(psk, !origin.is_group || origin.parent.is_some(), &judged)
         };
         if !community.links.is_empty()
             && decisions

@@ -34,7 +34,7 @@ pub(super) struct Device {
 #[derive(Clone, Debug)]
 pub struct Roster {
     pub(super) devices: Vec<Device>,
-    /// In a group: the accounts of those, and the invited ones.
+    /// Without history: the accounts of those, and the invited ones.
     pub(super) accounts: BTreeSet<ReaderTag>,
     own: Vec<SlotTag>,
     /// The prekeys that have been replaced twice. A key for one of those is spent, so keys change weekly without a clock.
@@ -196,7 +196,7 @@ impl Community {
             });
         }
         let mut accounts = BTreeSet::new();
-        if self.is_group() {
+        if self.keys.as_ref().is_some_and(|keys| !keys.has_history) {
             accounts.extend(devices.iter().map(|one| one.account));
             accounts.extend(self.invited().into_keys().map(|one| self.reader_tag(one)));
         }

@@ -78,7 +78,7 @@ impl Community {
 
     /// The keys of the successors who have no slot of a private community's pre-shared key.
     pub fn awaiting_psk(&self) -> Vec<Recipient> {
-        let Some(keys) = self.keys.as_ref().filter(|keys| keys.has_history) else {
+        let Some(keys) = self.keys.as_ref().filter(|_| !self.is_group()) else {
             return Vec::new();
         };
         let waits = |(account, public): &(&Account, &Recipient)| {

@@ -283,7 +283,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
             Body::Use { .. } | Body::MemberKey { .. } => 0,
             _ => entry.date,
         };
-        // A conversation is in order of arrival, so a date far ahead gains nothing.
+        // A group's members read each other whatever their clocks say, so there the holder's is believed.
         let limit = match self.is_group() {
             true => Millis::MAX,
             false => self.now.saturating_add(MAX_HOLDER_LEAD),

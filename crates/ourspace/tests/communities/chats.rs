@@ -66,6 +66,7 @@ fn joining_a_community_joins_its_chat_and_a_ban_ends_both_while_the_chats_owner_
     let mut ada = member_of(&mirror, "Ada");
     let club = &private::found(&ada);
     let main = &create(&ada, "Main", &["--community", club]);
+    send(&ada, main, "Welcome");
     let poster = link(&ada, club);
     let [bea, cy, dan] = ["Bea", "Cy", "Dan"].map(person);
     [&bea, &cy, &dan]
@@ -73,6 +74,8 @@ fn joining_a_community_joins_its_chat_and_a_ban_ends_both_while_the_chats_owner_
         .for_each(|node| join(node, &poster));
     have_members(&[&ada, &bea, &cy, &dan], main);
     assert_eq!(view(&bea, main)["community"], *club);
+    until("the history", || texts(&bea, main).contains("Welcome"));
+    assert_eq!(bea.shell.json(&["message", "settings", main])["unread"], 0);
     refuses(
         &ada.shell,
         &["invite", "create", "--group", main],

@@ -1,10 +1,32 @@
 //! A successor, or a restored device, gets an account's communities and groups back.
 
+use std::sync::Arc;
+
+use ourspace_e2ee::{
+    community::{Body, Content, Presence},
+    group::{GroupId, Pass},
+    invitation::Invitation,
+};
+use ourspace_node::{Home, api};
+use ourspace_protocol::{
+    grant::SignedGrant,
+    host::{
+        Blob,
+        community::{Action, Call, Rejection},
+        invitation::Denial,
+    },
+    signature::Scheme,
+    succession::{Succession, claim, successor_hash},
+    time::Millis,
+};
+use ourspace_testkit::signing::{NOW, TestKey, grant, sign_grant, sign_succession};
+use ourspace_wallet::SecretKey;
 use serde_json::json;
 
 use super::{
     private,
     public::{self, community, join, link, post, reaches, show},
+    scale::Clock,
 };
 use crate::{
     chain::{list, text},
@@ -72,24 +94,99 @@ fn a_successor_keeps_memberships_and_rank_and_the_old_key_loses_them() {
     show(&[&stolen], &all[0], &["Before"]);
 }
 
+/// A member whose phrase is stolen, and the successors that its owner and the thief have committed to.
+struct Theft {
+    id: GroupId,
+    pass: Pass,
+    member: TestKey,
+}
+
+impl Theft {
+    fn grant(&self, successor: &TestKey) -> SignedGrant {
+        let mut grant = grant(&self.member, &self.member);
+        grant.successor_hash = successor_hash(&successor.address(), &[1; 32]);
+        sign_grant(grant, &self.member)
+    }
+
+    /// An entry of the member's, under a grant that commits to a successor.
+    fn entry(&self, successor: &TestKey, date: Millis) -> Blob {
+        let body = Body::Member {
+            name: String::new(),
+            presence: Presence::Shown,
+        };
+        let content = Content {
+            pass: Some(self.pass),
+            ..Content::new(self.id, body)
+        };
+        Blob(
+            content
+                .sign(date, &self.grant(successor), &self.member)
+                .unwrap(),
+        )
+    }
+
+    fn succession(&self, successor: &TestKey) -> Blob {
+        let account = self.member.address();
+        let succession = Succession {
+            account,
+            successor: successor.address(),
+            salt: [1; 32],
+            timestamp: NOW,
+        };
+        let statement = sign_succession(succession, Scheme::TypedData, successor);
+        let proof = claim(&statement, Some(&self.grant(successor)));
+        let body = Body::Succeed {
+            account,
+            proof,
+            pass: Some(self.pass),
+            salt: None,
+            public: None,
+        };
+        let grant = sign_grant(grant(successor, successor), successor);
+        Blob(
+            Content::new(self.id, body)
+                .sign(NOW, &grant, successor)
+                .unwrap(),
+        )
+    }
+}
+
 #[test]
-fn a_thiefs_successor_inherits_nothing() {
-    let (phrases, ada) = founder();
-    let id = &public::found(&ada);
-    // A device that joins with the phrase alone has a successor phrase of its own.
-    let (thiefs, shell) = phrases.restore();
-    let thief = beside(shell, &ada);
-    let bea = person("Bea");
-    join(&bea, &link(&ada, id));
-    post(&bea, id, "Before");
-    until("the holder", || {
-        community(&ada, &["show", id])["holders"] == 1
-    });
-    drop(thief);
-    let rival = beside(thiefs.recover().1, &ada);
-    let successor = beside(phrases.recover().1, &ada);
-    reaches(&bea, id, "moderators", &json!([successor.account]));
-    assert_eq!(rival.shell.json(&["community", "list"]), json!([]));
+fn a_thiefs_successor_inherits_nothing_even_if_it_comes_first_and_backdates() {
+    let mut ada = person("Ada");
+    let link = links::create(&ada, &["--community", &public::found(&ada)]);
+    ada.stop();
+    let invitation = Invitation::find(text(&link["link"])).unwrap();
+    let id = invitation.group.as_ref().unwrap().0;
+    let [member, owners, thiefs] = ["member", "owner's", "thief's"].map(TestKey::named);
+    let link_key = SecretKey::from_bytes(&invitation.ticket.link_key().0).unwrap();
+    let pass = Pass::new(&link_key, id, member.address(), 0).unwrap();
+    let theft = Theft { id, pass, member };
+    let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap();
+    let home = Arc::new(Home::open(&ada.shell.home()).unwrap());
+    let holder = api::Node::new(home, Arc::new(Clock(now))).unwrap();
+    let call = |action| {
+        let call = Call {
+            id: id.0,
+            proof: None,
+            action,
+        };
+        let response = holder.communities().serve(("", ""), &call).unwrap();
+        (response.rejection, response.denial)
+    };
+    for entry in [theft.entry(&owners, now), theft.entry(&thiefs, 1)] {
+        assert_eq!(call(Action::Put(vec![entry])), (None, None));
+    }
+    let rival = theft.succession(&thiefs);
+    assert_eq!(
+        call(Action::Join(rival.clone())),
+        (None, Some(Denial::Declined))
+    );
+    assert_eq!(
+        call(Action::Put(vec![rival])),
+        (Some(Rejection::Refused), None)
+    );
+    assert_eq!(call(Action::Join(theft.succession(&owners))), (None, None));
 }
 
 #[test]

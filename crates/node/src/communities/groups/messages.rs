@@ -144,7 +144,16 @@ impl Ledger<'_, '_> {
             entry.author,
             &message,
             self.now,
-        )
+        )?;
+        // A newcomer is not notified of a chat's history.
+        match reader.membership.since {
+            since if reader.membership.shared.parent.is_some() && message.date < since => self
+                .writer
+                .private()
+                .read_until(self.row.id.peer(), since - 1, &[])
+                .map(drop),
+            _ => Ok(()),
+        }
     }
 
     /// Notes that another node has this device's entries up to a position.
