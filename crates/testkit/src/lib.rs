@@ -11,6 +11,7 @@ pub mod lab;
 pub mod loopback;
 pub mod mainline;
 pub mod peers;
+pub mod ports;
 pub mod prepared;
 pub mod process;
 pub mod random;

@@ -2,10 +2,10 @@
 
 use std::{
     fs,
-    net::TcpListener,
     process::{Child, Command},
 };
 
+pub(crate) use ourspace_testkit::ports::free_port;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, KeyPair};
 
 use super::hosting::{code, mirror_with};
@@ -24,14 +24,6 @@ impl Drop for Server {
         self.0.kill().unwrap();
         self.0.wait().unwrap();
     }
-}
-
-pub(crate) fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0")
-        .unwrap()
-        .local_addr()
-        .unwrap()
-        .port()
 }
 
 pub(crate) fn options(line: &str) -> Vec<String> {

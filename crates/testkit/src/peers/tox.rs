@@ -2,7 +2,6 @@
 
 use std::{
     fs,
-    net::TcpListener,
     process::{Child, Command, Stdio},
     thread,
     time::Duration,
@@ -36,7 +35,7 @@ impl ToxBootstrap {
     /// If it is not installed, or does not start within a minute.
     pub fn start() -> Result<Self> {
         let folder = TempDir::new()?;
-        let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
+        let port = crate::ports::free_port();
         let config = format!(
             "port = {port}\nkeys_file_path = \"keys\"\npid_file_path = \"pid\"\nenable_ipv6 = false\n\
              enable_lan_discovery = false\nenable_tcp_relay = true\ntcp_relay_ports = [{port}]\nbootstrap_nodes = ()\n"
