@@ -110,6 +110,7 @@ pub(crate) enum HostCommand {
         frames: mpsc::Sender<Vec<u8>>,
     },
     Offer(PeerId, Vec<Account>),
+    ExpectMirror(bool),
     Ask(PeerId, Account, mpsc::Sender<Candidate>),
     Send {
         mirror: PeerId,

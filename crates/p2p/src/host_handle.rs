@@ -55,6 +55,12 @@ impl Node {
         self.quietly(Command::Privacy(Box::new(privacy))).await;
     }
 
+    /// Hides a node without a mirror until it has one, or ends that.
+    pub async fn expect_mirror(&self, is_expected: bool) {
+        self.quietly(Command::Host(HostCommand::ExpectMirror(is_expected)))
+            .await;
+    }
+
     /// On a mirror: makes sure that a user's device knows that these feeds are here.
     pub async fn offer_feeds(&self, peer: &str, accounts: Vec<Account>) {
         if let Ok(peer) = peer.parse() {

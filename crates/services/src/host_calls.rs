@@ -50,6 +50,7 @@ pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
             timeout: limit,
         } => json!(call_holders(node, holders, limit).await),
         HostCall::Offer(peer, accounts) => json!(node.offer_feeds(&peer, accounts).await),
+        HostCall::ExpectMirror(is_expected) => json!(node.expect_mirror(is_expected).await),
         HostCall::Providers(account) => {
             node.seek_members(account).await;
             json!(Vec::from_iter(

@@ -101,6 +101,29 @@ impl Hosts<'_> {
             choices,
             all_devices
         ));
+        self.while_hidden(Box::pin(self.pair(code.parse()?, choices, all_devices)))
+            .await
+    }
+
+    /// Runs a job that is likely to give the user a mirror. The node hides before that dials it (spec 8.14).
+    pub(crate) async fn while_hidden<T>(self, job: impl Future<Output = T>) -> T {
+        if IN_BROWSER || matches!(self.0.home().is_tor_only(), Ok(true)) {
+            return job.await;
+        }
+        // A node that is not running has nothing to hide, and the job says so.
+        let expect = |is_expected| {
+            self.0
+                .host_request::<()>(HostCall::ExpectMirror(is_expected))
+        };
+        drop(expect(true).await);
+        let result = job.await;
+        if self.all().is_ok_and(|all| all.is_empty()) {
+            drop(expect(false).await);
+        }
+        result
+    }
+
+    async fn pair(self, code: PairingCode, choices: NewHost, all_devices: bool) -> Result<()> {
         let NewHost {
             contacts,
             backup,
@@ -108,7 +131,6 @@ impl Hosts<'_> {
             replace,
         } = choices;
         let mut others = self.all()?;
-        let code: PairingCode = code.parse()?;
         let handle = handle.as_deref().map(handles::parse).transpose()?;
         let mut host = Host::new(&code, contacts);
         if others

@@ -39,6 +39,8 @@ pub enum HostCall {
         authorization: String,
         body: Vec<u8>,
     },
+    /// Hides a node that is about to pair with its first mirror, or ends that. Returns null.
+    ExpectMirror(bool),
     /// Looks for more peers that keep an account's feed, and returns the IDs of those that are connected.
     Providers(Account),
     /// Returns the peer ID of the mirror at an HTTPS origin.

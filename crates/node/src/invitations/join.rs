@@ -161,7 +161,11 @@ impl Invitations<'_> {
         let is_new = view.state == InvitationState::Open;
         if invitation.group.is_some() && is_new && (code.is_some() || !IN_BROWSER) {
             let takes_place = takes_place && view.place.is_some();
-            Box::pin(self.join_community(&invitation, text, takes_place)).await?;
+            let join = Box::pin(self.join_community(&invitation, text, takes_place));
+            match takes_place {
+                true => self.0.hosts().while_hidden(join).await?,
+                false => join.await?,
+            }
             return self.accepted(text);
         }
         if IN_BROWSER && !self.0.hosts().has_active()? && (code.is_none() || !is_new) {

@@ -1,9 +1,11 @@
 //! A node names and serves a friend's feed only to those with a right to it.
 
+use std::{process::Command, time::Duration};
+
 use crate::{
     messages::direct::{catches_up, second_device, without_tox},
-    mirrors::hosting::{close_laptop, mirror, status, user_of},
-    nodes::{Node, until},
+    mirrors::hosting::{close_laptop, code, mirror, status, user_of},
+    nodes::{Node, until, within},
     observed::{befriend, reaches},
     support::Shell,
 };
@@ -139,4 +141,24 @@ fn a_follower_meets_none_of_the_computers_of_an_account_with_a_mirror() {
             .map(|one| one["peer"].as_str().unwrap()),
     );
     assert_eq!(peers, [peer_id(&mirror)]);
+}
+
+#[test]
+fn a_node_hides_before_its_first_mirror_answers_and_returns_if_that_fails() {
+    let mut mirror = mirror();
+    let code = code(&mirror.shell);
+    let [ada, stranger] = [node(), node()];
+    stranger.follow(&ada.account, &ada);
+    let names_her_feed = || stranger.shell.json(&["peers"])[0]["overlap"] == 1;
+    until("the subscription", names_her_feed);
+    let stopped = Command::new("kill").args(["-STOP", &mirror.pid()]).status();
+    assert!(stopped.unwrap().success());
+    let shell = &ada.shell;
+    std::thread::scope(|scope| {
+        scope.spawn(|| shell.run(&["host", "add", &code]));
+        until("its end", || !names_her_feed());
+        mirror.kill();
+    });
+    assert_eq!(status(&ada)["hosts"], serde_json::json!([]));
+    within(Duration::from_secs(30), "her return", names_her_feed);
 }

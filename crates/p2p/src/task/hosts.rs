@@ -6,6 +6,7 @@ use libp2p::{
     Multiaddr, PeerId,
     request_response::{Message, OutboundFailure, OutboundRequestId, ResponseChannel},
 };
+use ourspace_protocol::time::Millis;
 use tokio::{
     sync::{mpsc, oneshot},
     task::JoinSet,
@@ -35,6 +36,8 @@ pub(super) struct Hosts {
     websockets: WebSockets,
     /// The user's mirrors.
     pub(super) mirrors: BTreeSet<PeerId>,
+    /// Since when the node hides because it is about to get its first.
+    pub(super) pairing_since: Option<Millis>,
     sent: HashMap<OutboundRequestId, Outgoing>,
     /// Set if this node is a mirror.
     server: Option<mpsc::Sender<HostRequest>>,
@@ -47,6 +50,7 @@ impl Hosts {
         Self {
             websockets,
             mirrors: BTreeSet::new(),
+            pairing_since: None,
             sent: HashMap::new(),
             server: None,
             subscribers: None,
@@ -86,6 +90,7 @@ impl Task {
                 let actions = self.gossip.offer(peer, &accounts, self.now());
                 self.execute(actions);
             }
+            HostCommand::ExpectMirror(is_expected) => self.expect_mirror(is_expected),
             HostCommand::Ask(peer, account, found) => {
                 let actions = self.gossip.ask(&[peer], account, &found);
                 self.execute(actions);

@@ -337,10 +337,8 @@ impl Task {
         }
         match result {
             // After the lookup of its own id Kademlia walks once for each bucket, which costs
-            // megabytes in the public DHT and gives a client nothing.
-            kad::QueryResult::Bootstrap(_) if self.ipfs.which == Ipfs::Public => {
-                self.finish_ipfs_query(id);
-            }
+            // megabytes in the public DHT, and finds nobody new in a private network's.
+            kad::QueryResult::Bootstrap(_) => self.finish_ipfs_query(id),
             // Kademlia also reports success when it has reached nobody.
             kad::QueryResult::StartProviding(result) => {
                 let stored = result.is_ok() && answered;

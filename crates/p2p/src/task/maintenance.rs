@@ -116,6 +116,7 @@ impl Task {
         let before = now.saturating_sub(ENTRY_TTL);
         self.rows().store.expire(before);
         self.contact_dht().store_mut().expire(now);
+        self.end_overdue_pairing(now);
         self.check_mirrors(now);
         self.keep_reach(now);
         self.request_peers(now);

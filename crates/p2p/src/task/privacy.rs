@@ -18,6 +18,8 @@ use crate::handle::nodes;
 const STRANDED_AFTER: Millis = 15_000;
 /// How long the mirror has to fetch a new version of a feed, before a hidden node looks for it elsewhere.
 const MIRROR_HEAD_START: Millis = 60_000;
+/// How long a node hides for a pairing that has not ended.
+const PAIRING_TIMEOUT: Millis = 60_000;
 
 impl Task {
     pub(super) fn is_hidden(&self) -> bool {
@@ -43,8 +45,12 @@ impl Task {
     }
 
     /// Sets what peers may learn. A node that has an account calls this before it runs.
-    pub fn set_privacy(&mut self, privacy: Privacy) {
+    pub fn set_privacy(&mut self, mut privacy: Privacy) {
         let now = self.now();
+        self.hosts
+            .pairing_since
+            .take_if(|_| !privacy.mirrors.is_empty());
+        privacy.is_hidden |= self.hosts.pairing_since.is_some();
         let (was_hidden, old_key) = (self.is_hidden(), self.own_token_key());
         let mut befriended = Vec::from_iter(self.gossip.heads.keys().copied());
         befriended.retain(|account| {
@@ -74,6 +80,26 @@ impl Task {
         }
         self.upkeep
             .search_again(&befriended.into_iter().collect(), now);
+    }
+
+    /// Hides a node before it dials its first mirror, or ends that. The mirror would otherwise name it to others, and
+    /// its first DHT queries would tell them its account.
+    pub(super) fn expect_mirror(&mut self, is_expected: bool) {
+        if self.hosts.mirrors.is_empty() {
+            self.hosts.pairing_since = is_expected.then(|| self.now());
+            self.set_privacy(Privacy {
+                is_hidden: false,
+                ..self.gossip.access.privacy.clone()
+            });
+        }
+    }
+
+    /// Ends the wait for a pairing whose command was interrupted.
+    pub(super) fn end_overdue_pairing(&mut self, now: Millis) {
+        let since = self.hosts.pairing_since;
+        if since.is_some_and(|since| since.abs_diff(now) >= PAIRING_TIMEOUT) {
+            self.expect_mirror(false);
+        }
     }
 
     /// Withdraws all provider records, and starts those that suit the node's new role.
