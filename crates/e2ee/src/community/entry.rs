@@ -232,6 +232,17 @@ impl Content {
     }
 }
 
+/// The ID covers all that the state depends on, so two payloads with one ID are interchangeable.
+fn id_of(signed: &DeviceKey) -> MessageId {
+    short_hash(&[
+        &signed.account.0,
+        &signed.device.0,
+        &signed.epoch.to_be_bytes(),
+        &signed.created.to_be_bytes(),
+        &signed.public,
+    ])
+}
+
 /// A verified entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
@@ -250,20 +261,27 @@ impl Entry {
             return group::Entry::verify(payload)?.try_into();
         }
         let signed = device::verify(TYPE, LABEL, payload, |json| json.len() <= MAX_CONTENT)?;
-        Ok(Self::new(
-            &signed,
-            Content::parse(&signed.public, signed.account)?,
-        ))
+        let content = Content::parse(&signed.public, signed.account)?;
+        Ok(Self::new(id_of(&signed), &signed, content))
     }
 
     /// Reads a payload that was verified before it was stored.
     pub fn of_stored(payload: &[u8]) -> Result<Self, Invalid> {
+        Self::read(payload, id_of)
+    }
+
+    /// The same with its stored ID, since hashing takes longer than parsing.
+    pub fn of_stored_with_id(payload: &[u8], id: MessageId) -> Result<Self, Invalid> {
+        Self::read(payload, |_| id)
+    }
+
+    fn read(payload: &[u8], id: impl FnOnce(&DeviceKey) -> MessageId) -> Result<Self, Invalid> {
         if payload.first() != Some(&TYPE) {
             return group::Entry::of_stored(payload)?.try_into();
         }
         let signed = device::read(TYPE, payload)?;
         let content = serde_json::from_slice(&signed.public).map_err(|_| Invalid::Content)?;
-        Ok(Self::new(&signed, content))
+        Ok(Self::new(id(&signed), &signed, content))
     }
 
     /// The grant of the device that has signed a stored payload.
@@ -292,15 +310,7 @@ impl Entry {
         }
     }
 
-    fn new(signed: &DeviceKey, content: Content) -> Self {
-        // The ID covers all that the state depends on, so two payloads with one ID are interchangeable.
-        let id = short_hash(&[
-            &signed.account.0,
-            &signed.device.0,
-            &signed.epoch.to_be_bytes(),
-            &signed.created.to_be_bytes(),
-            &signed.public,
-        ]);
+    fn new(id: MessageId, signed: &DeviceKey, content: Content) -> Self {
         Self {
             id,
             author: signed.account,

@@ -192,7 +192,10 @@ impl<'t, 'w> Ledger<'t, 'w> {
     /// Entries of the state are judged together, because one may authorize another.
     fn receive_state(&mut self, batch: &[Signed]) -> Result<Option<Rejection>> {
         let private = self.writer.private();
-        let mut all = state_entries(private, &self.row)?;
+        // The state can have megabytes, so it is read once.
+        let stored = self.select(&Selection::State)?.into_iter();
+        let (mut all, mut verdicts): (Vec<_>, Vec<_>) =
+            stored.map(|one| (one.entry, one.verdict)).unzip();
         let is_barred = |one: &&Signed| {
             self.state
                 .as_ref()
@@ -203,6 +206,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let Some(trial) = Community::of(self.row.id, &all) else {
             return Ok(Some(Rejection::Refused));
         };
+        all.truncate(verdicts.len());
         let mut rejection = barred.first().map(|_| Rejection::Refused);
         let mut has_changed = false;
         for one in batch {
@@ -226,11 +230,17 @@ impl<'t, 'w> Ledger<'t, 'w> {
                 rejection = Some(Rejection::Full);
             } else {
                 self.store(one, Verdict::Shown)?;
+                all.push(entry.clone());
+                verdicts.push(Verdict::Shown);
                 has_changed = true;
             }
         }
         if has_changed {
-            let old = std::mem::replace(&mut self.state, state(private, &self.row)?);
+            let new = state_cache::state_from(private, &self.row, || Ok(all.clone()))?;
+            let old = std::mem::replace(&mut self.state, new);
+            for (entry, verdict) in all.iter().zip(verdicts) {
+                self.judge(entry, verdict)?;
+            }
             self.judge_again(old.as_deref())?;
             self.describe()?;
             self.unlock()?;
@@ -380,13 +390,15 @@ impl<'t, 'w> Ledger<'t, 'w> {
         self.refresh(post)
     }
 
-    /// Judges the entries again whose verdict may differ from that in an older state.
+    /// Judges the other entries again whose verdict may differ from that in an older state.
     fn judge_again(&self, old: Option<&Community>) -> Result<()> {
         let Some(state) = &self.state else {
             return Ok(());
         };
-        let judge = |all: Vec<StoredEntry>| all.iter().try_for_each(|one| self.judge(state, one));
-        judge(self.select(&Selection::State)?)?;
+        let judge = |all: Vec<StoredEntry>| {
+            all.iter()
+                .try_for_each(|one| self.judge(&one.entry, one.verdict))
+        };
         judge(self.select(&Selection::NotShown)?)?;
         if let Some(authors) = old.map_or(Some(BTreeSet::new()), |old| state.affected_since(old)) {
             return authors.into_iter().try_for_each(|author| {
@@ -405,8 +417,10 @@ impl<'t, 'w> Ledger<'t, 'w> {
         }
     }
 
-    fn judge(&self, state: &Community, one: &StoredEntry) -> Result<()> {
-        let entry = &one.entry;
+    fn judge(&self, entry: &Entry, old: Verdict) -> Result<()> {
+        let Some(state) = &self.state else {
+            return Ok(());
+        };
         let verdict = state.weigh(entry);
         // A ban that keeps nothing is meant to erase.
         let is_erased = !entry.content.body.is_state()
@@ -418,7 +432,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let is_slots = matches!(entry.content.body, Body::Slots { .. });
         if verdict == Verdict::Refused && (is_erased || is_slots) {
             self.remove(entry)
-        } else if verdict != one.verdict {
+        } else if verdict != old {
             let private = self.writer.private();
             private.set_verdict(&self.row, entry, verdict, self.now)?;
             self.apply(entry, verdict)

@@ -174,24 +174,29 @@ impl ManagedLink {
         private.put_document(&link)
     }
 
-    /// Marks the links that a log no longer has as revoked. A moderator gets a row for each new one.
-    pub(crate) fn track(
+    /// Marks the links of a log as revoked whose keys are no longer open.
+    pub(crate) fn revoke_closed(
         private: Private<'_>,
         id: GroupId,
-        open: Vec<Self>,
-        is_moderator: bool,
+        is_open: impl Fn(Account) -> bool,
         now: Millis,
     ) -> Result<(), StoreError> {
         for mut row in private.documents::<Self>()? {
-            if row.group == Some(id) && open.iter().all(|one| one.terms.key != row.terms.key) {
+            if row.group == Some(id) && !is_open(row.terms.key) {
                 row.revoke(now);
                 private.put_document(&row)?;
             }
         }
-        for mut row in open
-            .into_iter()
-            .filter(|row| is_moderator && !row.has_ended(now))
-        {
+        Ok(())
+    }
+
+    /// Adds the open links of a log to those that its moderator manages.
+    pub(crate) fn track(
+        private: Private<'_>,
+        open: Vec<Self>,
+        now: Millis,
+    ) -> Result<(), StoreError> {
+        for mut row in open.into_iter().filter(|row| !row.has_ended(now)) {
             // The entry is not trusted to name a mirror.
             row.terms.mirror = None;
             if private.document::<Self>(&row.terms.id)?.is_none() {

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use ourspace_e2ee::{
+    chat::MessageId,
     community::{Body, Entry, KeyId, MessageHeader, Verdict},
     post::PostId,
 };
@@ -206,7 +207,7 @@ fn entry_of(row: &Row<'_>) -> Result<StoredEntry> {
         verdict: *VERDICTS
             .get(usize::from(row.get::<_, u8>(1)?))
             .ok_or_else(damaged)?,
-        entry: Entry::of_stored(&payload).map_err(|_| damaged())?,
+        entry: Entry::of_stored_with_id(&payload, MessageId(row.get(3)?)).map_err(|_| damaged())?,
         payload,
     })
 }
@@ -244,7 +245,7 @@ impl Private<'_> {
     ) -> Result<(Vec<StoredEntry>, bool)> {
         let (condition, order, values) = selection.sql();
         let sql = format!(
-            "SELECT position, verdict, payload FROM community_entry WHERE community = ?1 AND {condition} ORDER BY {order} LIMIT ?"
+            "SELECT position, verdict, payload, id FROM community_entry WHERE community = ?1 AND {condition} ORDER BY {order} LIMIT ?"
         );
         let values = [of.number.into()].into_iter().chain(values);
         let mut find = self.view.conn.prepare_cached(&sql)?;

@@ -43,6 +43,15 @@ impl Ledger<'_, '_> {
         let is_announced = state.holders.keys().any(|(account, _)| account == own);
         let is_moderator = state.is_moderator(*own);
         private.describe_community(&self.row, &state.name, is_announced || is_moderator)?;
+        ManagedLink::revoke_closed(
+            private,
+            state.id,
+            |key| state.links.contains_key(&key),
+            self.now,
+        )?;
+        if !is_moderator {
+            return Ok(());
+        }
         let mut open = Vec::new();
         for entry in state_entries(private, &self.row)? {
             if let Body::Link(terms) = entry.content.body
@@ -65,6 +74,6 @@ impl Ledger<'_, '_> {
                     .map(|terms| ManagedLink::new(terms.clone(), Some(state.id), old.by, old.date)),
             );
         }
-        ManagedLink::track(private, state.id, open, is_moderator, self.now)
+        ManagedLink::track(private, open, self.now)
     }
 }

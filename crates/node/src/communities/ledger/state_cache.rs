@@ -6,7 +6,7 @@ use std::{
 };
 
 use ourspace_e2ee::{
-    community::{Community, KeyId},
+    community::{Community, Entry, KeyId},
     group::GroupId,
 };
 use ourspace_store::{CommunityRow, Private};
@@ -23,13 +23,22 @@ static CACHE: Mutex<BTreeMap<GroupId, (Inputs, Arc<Community>)>> = Mutex::new(BT
 
 /// A community's state, with the settings that this device can decrypt; `None` until its `create` is stored.
 pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<Arc<Community>>> {
+    state_from(private, row, || state_entries(private, row))
+}
+
+/// The same for a caller that has all stored state entries at hand.
+pub(super) fn state_from(
+    private: Private<'_>,
+    row: &CommunityRow,
+    entries: impl FnOnce() -> Result<Vec<Entry>>,
+) -> Result<Option<Arc<Community>>> {
     let keys = Membership::load(private, row.id)?.map(|one| one.keys.keyring.ids().collect());
     let inputs = (private.community_state_hash(row)?, keys.unwrap_or_default());
     let cache = || CACHE.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some((_, state)) = cache().get(&row.id).filter(|(old, _)| *old == inputs) {
         return Ok(Some(Arc::clone(state)));
     }
-    let entries = items::decrypted(private, row, state_entries(private, row)?)?;
+    let entries = items::decrypted(private, row, entries()?)?;
     let Some(state) = Community::of(row.id, &entries).map(Arc::new) else {
         return Ok(None);
     };
