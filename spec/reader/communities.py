@@ -73,7 +73,7 @@ BODY_KEYS = tagged(
         "link": chats.OPTIONAL_KEYS["link"],
         "create": {"psk": ID, "no_history": FLAG},
         "ban": {"ends": array(ID)},
-        "key": {"readers": checked(encoded(), lambda tags: len(unbase64(tags)) % 8 == 0)},
+        "key": {"readers": checked(encoded(), lambda tags: len(unbase64(tags)) % 8 == 0), "timed": FLAG},
         "slots": {"xwing": FLAG},
         "succeed": {"pass": PASS, "salt": ID, "public": fields({"key": encoded(32)}, xwing=XWING_KEY)},
         "handover": {"salt": lambda salt: salt if salt is None else ID(salt)},

@@ -284,7 +284,7 @@ fn slots_are_x_wing_up_to_250_devices() {
         entry
     };
     for (others, has_xwing) in [(249, true), (250, false)] {
-        let roster = state.roster(&Vec::from_iter((0..others).map(device)), &own);
+        let roster = state.roster(&Vec::from_iter((0..others).map(device)), &own, false);
         let plan = ada.keyring.plan(state.keys.as_ref().unwrap(), &roster);
         assert!(
             matches!(plan, Plan::Replace(all) if all.iter().all(|one| one.xwing.is_some() == has_xwing))

@@ -36,6 +36,8 @@ pub(crate) struct Stage {
     pub(crate) payloads: Option<Vec<Vec<u8>>>,
     /// Whether the next key has a slot that does not open.
     pub(crate) spoils_slot: bool,
+    /// Whether the next message disappears.
+    pub(crate) is_timed: bool,
 }
 
 impl Stage {
@@ -54,6 +56,7 @@ impl Stage {
             all: Vec::new(),
             payloads: None,
             spoils_slot: false,
+            is_timed: false,
         }
     }
 
@@ -227,7 +230,7 @@ impl Device {
 
     pub(crate) fn roster(&self, stage: &Stage) -> ourspace_e2ee::community::Roster {
         let own = Recipient::of(&self.secrets.last().unwrap().key, stage.cast.no_history).unwrap();
-        self.state(stage).roster(&self.log, &own)
+        self.state(stage).roster(&self.log, &own, stage.is_timed)
     }
 
     fn give(&mut self, stage: &mut Stage, id: KeyId, key: &Key, recipients: &[Recipient]) {

@@ -15,12 +15,21 @@ const STEPS: usize = 90;
 /// How many prekeys a device keeps.
 const PREKEYS: u64 = 3;
 
+#[derive(Clone, Copy, PartialEq)]
+enum History {
+    Off,
+    On,
+    /// On, and some messages disappear.
+    WithTimers,
+}
+
 struct Message {
     text: String,
     author: usize,
     /// The removals that its author knew of, and the devices that it took for recipients.
     removals: Vec<MessageId>,
     recipients: BTreeSet<usize>,
+    is_timed: bool,
 }
 
 #[derive(Default)]
@@ -54,6 +63,7 @@ struct World {
     holders: [Device; 2],
     messages: Vec<Message>,
     has_bad_slot: bool,
+    has_timers: bool,
 }
 
 impl World {
@@ -85,6 +95,7 @@ impl World {
             holders: [holder.clone(), holder],
             messages: Vec::new(),
             has_bad_slot: false,
+            has_timers: false,
         }
     }
 
@@ -166,6 +177,7 @@ impl World {
             author: at,
             removals,
             recipients,
+            is_timed: std::mem::take(&mut self.stage.is_timed),
         });
     }
 
@@ -256,7 +268,10 @@ impl World {
                     tally.bad_slots += 1;
                 }
                 10..18 if self.stage.cast.no_history => self.rotate_prekey(at),
-                _ => self.post(at),
+                _ => {
+                    self.stage.is_timed = self.has_timers && self.stage.random.once_in(2);
+                    self.post(at);
+                }
             }
         }
         if !self.stage.random.once_in(3) {
@@ -312,7 +327,7 @@ impl World {
             );
             let read = texts(&seat.device.keyring, &self.stage.all);
             for (index, message) in self.messages.iter().enumerate() {
-                let is_due = match self.stage.cast.no_history {
+                let is_due = match self.stage.cast.no_history || message.is_timed {
                     true => {
                         message.recipients.contains(&at)
                             && !seat.has_forgotten
@@ -367,7 +382,8 @@ impl World {
             };
             let all = [&seat.ever[..], &[link_secret(seat.device.link)]].concat();
             let read = self.stage.decrypt(Keyring::default(), &all);
-            for message in &self.messages[..joined] {
+            let is_secret = |message: &&Message| self.stage.cast.no_history || message.is_timed;
+            for message in self.messages[..joined].iter().filter(is_secret) {
                 assert!(
                     !read.contains(&message.text),
                     "newcomer {at} read {}",
@@ -393,15 +409,16 @@ impl World {
 }
 
 #[expect(clippy::print_stdout, reason = "a failure shows its seed")]
-fn play(seeds: std::ops::Range<u64>, has_history: bool) -> Tally {
+fn play(seeds: std::ops::Range<u64>, history: History) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
         println!("seed {seed}");
-        let mut world = World::new(seed, has_history);
+        let mut world = World::new(seed, history != History::Off);
+        world.has_timers = history == History::WithTimers;
         (0..STEPS).for_each(|_| world.step(&mut tally));
         world.check_convergence(&mut tally);
         world.check_secrecy(&mut tally);
-        if !has_history {
+        if history != History::On {
             world.check_old_messages(&mut tally);
         }
     }
@@ -417,23 +434,35 @@ fn play(seeds: std::ops::Range<u64>, has_history: bool) -> Tally {
 
 #[test]
 fn with_history_members_read_everything_and_removed_ones_nothing_new() {
-    play(0..12, true);
+    play(0..12, History::On);
 }
 
 #[test]
 fn without_history_neither_a_newcomer_nor_an_erased_key_reads_anything_old() {
-    let tally = play(0..12, false);
+    let tally = play(0..12, History::Off);
     assert!(tally.kept_from_newcomers > 50 && tally.kept_from_thieves > 50);
 }
 
+#[test]
+fn with_history_a_newcomer_reads_no_earlier_disappearing_message() {
+    assert!(play(0..12, History::WithTimers).kept_from_newcomers > 25);
+}
+
 mod slow {
+    use super::History;
+
+    #[test]
+    fn more_seeds_with_timers() {
+        super::play(12..120, History::WithTimers);
+    }
+
     #[test]
     fn more_seeds_with_history() {
-        super::play(12..200, true);
+        super::play(12..200, History::On);
     }
 
     #[test]
     fn more_seeds_without_history() {
-        super::play(12..120, false);
+        super::play(12..120, History::Off);
     }
 }

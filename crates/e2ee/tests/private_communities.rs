@@ -232,6 +232,7 @@ pub(crate) fn vectors() -> Vec<Value> {
             0,
             Body::Key {
                 readers: Vec::new(),
+                timed: false,
                 check: SALT,
                 public,
                 after: vec![SALT],
@@ -325,6 +326,7 @@ fn make_private(draft: &mut Draft, log: &[Entry], access: &LinkAccess, random: &
         Body::Name { .. } | Body::Approve { .. } | Body::Posting { .. } | Body::Delete { .. } => {
             Body::Key {
                 readers: Vec::new(),
+                timed: false,
                 check: SALT,
                 public: Recipient {
                     key: public,

@@ -26,6 +26,7 @@ pub(super) struct KeyNode {
     maker: Account,
     after: Vec<MessageId>,
     pub(super) readers: BTreeSet<ReaderTag>,
+    pub(super) is_timed: bool,
     /// The number of removals that it has honored; `None` if one is missing here.
     honored: Option<usize>,
 }
@@ -211,6 +212,7 @@ impl KeyGraph {
                     public,
                     after,
                     readers,
+                    ..
                 },
                 _,
             ) => {
@@ -239,6 +241,8 @@ impl KeyGraph {
                 maker: entry.author,
                 after,
                 readers: tags,
+                is_timed: self.has_history
+                    && matches!(entry.content.body, Body::Key { timed: true, .. }),
                 honored: None,
             },
         );
@@ -321,6 +325,11 @@ impl KeyGraph {
     /// Whether all removals that a key has honored are known here. Any other may be meant to exclude a recipient of this device's.
     pub fn is_complete(&self, id: KeyId) -> bool {
         self.keys.get(&id).is_some_and(|key| key.honored.is_some())
+    }
+
+    /// Whether a key is for disappearing messages in a log with history. No newcomer gets such a key.
+    pub fn is_timed(&self, id: KeyId) -> bool {
+        self.keys.get(&id).is_some_and(|key| key.is_timed)
     }
 
     /// Whether a key is spent, and a current one leads to it. Then only a link needs its slots.

@@ -74,7 +74,18 @@ impl KeyGraph {
                 .flatten()
                 .copied()
                 .collect(),
+            timed: roster.is_timed,
         })
+    }
+
+    /// Whether an earlier key can open a new one for these recipients.
+    pub fn inherits(&self, roster: &Roster) -> bool {
+        self.heads.iter().any(|id| self.may_open(*id, roster))
+    }
+
+    /// Newcomers get the keys that are not timed, so none of those may open a timed one.
+    fn may_open(&self, id: KeyId, roster: &Roster) -> bool {
+        !roster.is_timed || self.is_timed(id)
     }
 
     fn is_key(&self, id: KeyId, key: &Key) -> bool {
@@ -190,16 +201,17 @@ impl Keyring {
             roster.has_own(audience) && !self.contains(*id)
         };
         let has_broken = heads.extract_if(.., is_broken).count() > 0;
-        heads.retain(|(_, audience)| audience.is_disjoint(&roster.stale));
+        heads.retain(|(id, audience)| {
+            audience.is_disjoint(&roster.stale) && graph.may_open(*id, roster)
+        });
         heads.sort_by_cached_key(|(_, audience)| roster.outside(audience).count());
-        if let Some((id, audience)) = heads
-            .iter()
-            .find(|(id, _)| !has_broken && self.contains(*id))
-        {
+        if let Some((id, audience)) = heads.iter().find(|(id, _)| {
+            !has_broken && self.contains(*id) && graph.is_timed(*id) == roster.is_timed
+        }) {
             let lacking = Vec::from_iter(roster.outside(audience).cloned());
             if lacking.is_empty() && roster.accounts.is_subset(&graph.readers([*id])) {
                 return Plan::Use(*id);
-            } else if graph.has_history {
+            } else if graph.has_history && !roster.is_timed {
                 return Plan::Share(*id, lacking);
             }
         }
@@ -293,7 +305,10 @@ impl Keyring {
                 .iter()
                 .filter(|(id, _)| !reached.contains(id) && graph.is_complete(**id)),
         );
-        stranded.retain(|(id, _)| graph.has_history || graph.settings.ids().any(|one| one == **id));
+        stranded.retain(|(id, _)| {
+            graph.has_history && !graph.is_timed(**id)
+                || graph.settings.ids().any(|one| one == **id)
+        });
         let inner = BTreeSet::from_iter(stranded.iter().flat_map(|(id, _)| opens(**id)));
         stranded.sort_by_key(|(id, _)| inner.contains(id));
         let mut wraps = Vec::new();

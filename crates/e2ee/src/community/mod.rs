@@ -1,6 +1,7 @@
 //! Communities (spec 19) and groups (spec 16.4): sets of signed entries, whose state does not depend on the order of their arrival.
 
 mod body;
+mod body_limits;
 mod conversion;
 mod entry;
 mod hints;

@@ -34,12 +34,14 @@ pub(super) struct Device {
 #[derive(Clone, Debug)]
 pub struct Roster {
     pub(super) devices: Vec<Device>,
-    /// Without history: the accounts of those, and the invited ones.
+    /// Without history, or for a timed key: the accounts of those, and the invited ones.
     pub(super) accounts: BTreeSet<ReaderTag>,
     own: Vec<SlotTag>,
     /// The prekeys that have been replaced twice. A key for one of those is spent, so keys change weekly without a clock.
     pub(super) stale: BTreeSet<SlotTag>,
     pub(super) has_xwing: bool,
+    /// Whether the key has to stay out of the history.
+    pub(super) is_timed: bool,
 }
 
 impl Roster {
@@ -176,8 +178,9 @@ impl Community {
             .collect()
     }
 
-    /// The recipients among some `member_key` entries, and this device with its newest key.
-    pub fn roster(&self, entries: &[Entry], own: &Recipient) -> Roster {
+    /// The recipients among some `member_key` entries, and this device with its newest key. `is_timed` asks for a key
+    /// that suits disappearing messages.
+    pub fn roster(&self, entries: &[Entry], own: &Recipient, is_timed: bool) -> Roster {
         let mut devices = Vec::new();
         let mut stale = BTreeSet::new();
         for keys in self.devices(entries).into_values().flatten() {
@@ -196,7 +199,8 @@ impl Community {
             });
         }
         let mut accounts = BTreeSet::new();
-        if self.keys.as_ref().is_some_and(|keys| !keys.has_history) {
+        let has_history = self.keys.as_ref().is_none_or(|keys| keys.has_history);
+        if is_timed || !has_history {
             accounts.extend(devices.iter().map(|one| one.account));
             accounts.extend(self.invited().into_keys().map(|one| self.reader_tag(one)));
         }
@@ -229,6 +233,7 @@ impl Community {
             own,
             stale,
             has_xwing,
+            is_timed: is_timed && has_history,
         }
     }
 }

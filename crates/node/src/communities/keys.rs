@@ -26,6 +26,14 @@ const CROWD_TIME: Millis = 30_000;
 /// The most plans that one write carries out. A key names at most 800 removals, so it can take several.
 const MAX_PLANS: usize = 8;
 
+/// One device's random wait. Short ones are exponentially rare, so the first device's key arrives before most others are due.
+fn wait(devices: usize, random: u32) -> Millis {
+    let longest = MAX_WAIT.min(WAIT_PER_DEVICE * devices as u64);
+    let uniform = f64::from(random) / f64::from(u32::MAX);
+    let share = 1.0 + uniform.ln() / ((devices as f64).ln() + 1.0);
+    MIN_WAIT + (longest as f64 * share.max(0.0)) as Millis
+}
+
 impl Editor<'_, '_> {
     /// `None` in a public community.
     pub(super) fn graph(&self) -> Option<&KeyGraph> {
@@ -56,7 +64,10 @@ impl Editor<'_, '_> {
             (content.name, content.avatar) = (None, None);
             return Ok(content);
         }
-        let mut keys = vec![self.current_key()?];
+        // A message keeps the timer that it was queued with.
+        let has_timer =
+            matches!(&content.body, Body::Message(message) if message.details.timer.is_some());
+        let mut keys = vec![self.key_for(has_timer || self.has_timer()?)?];
         keys.extend(
             self.key_of_edited(&content.body)?
                 .filter(|key| !keys.contains(key)),
@@ -174,7 +185,11 @@ impl Editor<'_, '_> {
         Ok(all.into_iter().map(|one| one.entry).collect())
     }
 
-    fn roster(&mut self) -> Result<Roster> {
+    fn has_timer(&self) -> Result<bool> {
+        Ok(self.state()?.timer > 0)
+    }
+
+    fn roster(&mut self, is_timed: bool) -> Result<Roster> {
         let own = match self.ledger.is_group() {
             true => self.prekey()?.0,
             false => Recipient {
@@ -182,7 +197,9 @@ impl Editor<'_, '_> {
                 xwing: None,
             },
         };
-        Ok(self.state()?.roster(&self.member_key_entries()?, &own))
+        Ok(self
+            .state()?
+            .roster(&self.member_key_entries()?, &own, is_timed))
     }
 
     /// Changes whenever the keys or their recipients may have.
@@ -224,7 +241,7 @@ impl Editor<'_, '_> {
 
     fn replace_key(&mut self, roster: &Roster, recipients: &[Recipient]) -> Result<()> {
         // The earlier keys reach the members whom this device has yet to fetch. Without one, it has to know them all.
-        if self.private_graph()?.heads.is_empty() && self.membership()?.backfill.is_some() {
+        if !self.private_graph()?.inherits(roster) && self.membership()?.backfill.is_some() {
             return Err(CommunityError::NoHistory);
         }
         let mut rng = attach::rng()?;
@@ -240,7 +257,13 @@ impl Editor<'_, '_> {
 
     /// A key that all members can open and nobody else, and that leads to the history. It is made or shared first if necessary.
     pub(super) fn current_key(&mut self) -> Result<KeyId> {
-        if let Some(key) = self.ready_key()? {
+        self.key_for(self.has_timer()?)
+    }
+
+    fn key_for(&mut self, is_timed: bool) -> Result<KeyId> {
+        let graph = self.private_graph()?;
+        let suits = |key: &KeyId| !graph.has_history || graph.is_timed(*key) == is_timed;
+        if let Some(key) = self.ready_key()?.filter(suits) {
             return Ok(key);
         }
         self.sign_as_member(self.expulsions()?)?;
@@ -253,7 +276,7 @@ impl Editor<'_, '_> {
             &successors,
             &mut attach::rng()?,
         ))?;
-        let roster = self.roster()?;
+        let roster = self.roster(is_timed)?;
         for (key, recipients) in self.keyring()?.owed(self.private_graph()?, &roster) {
             self.grant(key, &recipients)?;
         }
@@ -311,7 +334,7 @@ impl Editor<'_, '_> {
         if self.graph().is_none() || self.ready_key()?.is_some() {
             return Ok(false);
         }
-        let roster = self.roster()?;
+        let roster = self.roster(self.has_timer()?)?;
         let graph = self.private_graph()?;
         let keyring = self.keyring()?;
         if let Plan::Use(key) = keyring.plan(graph, &roster)
@@ -329,10 +352,36 @@ impl Editor<'_, '_> {
             None => {}
         }
         // Every device that is online sees the same need, and one is enough.
-        let longest = MAX_WAIT.min(WAIT_PER_DEVICE * roster.device_count() as u64);
-        let due = now + MIN_WAIT + u64::from_be_bytes(attach::rng()?.bytes()) % longest;
+        let due = now
+            + wait(
+                roster.device_count(),
+                u32::from_be_bytes(attach::rng()?.bytes()),
+            );
         self.ledger
             .change_membership(|one| one.keys.due = Some(due))?;
         Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn few_of_many_devices_are_due_in_the_first_seconds() {
+        for devices in [60, 1_000] {
+            let step = u32::MAX / devices;
+            let waits =
+                Vec::from_iter((1..=devices).map(|rank| wait(devices as usize, rank * step)));
+            assert!(
+                waits
+                    .iter()
+                    .filter(|wait| **wait < waits[0] + 3_000)
+                    .count()
+                    <= 3
+            );
+            assert!(waits[0] < 5_000 && waits.iter().all(|wait| *wait <= MIN_WAIT + MAX_WAIT));
+        }
+        assert_eq!(wait(1, 0), MIN_WAIT);
     }
 }

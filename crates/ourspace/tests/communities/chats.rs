@@ -166,3 +166,37 @@ fn an_open_chat_is_joined_by_choice_and_one_by_invitation_is_closed_to_moderator
         json!(true)
     );
 }
+
+#[test]
+fn a_newcomer_gets_the_history_without_its_disappearing_messages() {
+    let ada = person("Ada");
+    let club = &private::found(&ada);
+    let main = &create(&ada, "Main", &["--community", club]);
+    let poster = link(&ada, club);
+    let [bea, cy] = ["Bea", "Cy"].map(person);
+    join(&bea, &poster);
+    have_members(&[&ada, &bea], main);
+    let set_timer = |value| {
+        drop(
+            ada.shell
+                .run(&["message", "settings", main, "--timer", value])
+                .ok(),
+        )
+    };
+    says(&ada, main, "Before", &[&bea]);
+    set_timer("1d");
+    says(&ada, main, "For a day", &[&bea]);
+    set_timer("off");
+    says(&ada, main, "After", &[&bea]);
+    set_timer("1d");
+
+    join(&cy, &poster);
+    have_members(&[&ada, &bea, &cy], main);
+    until("the history", || {
+        ["Before", "After"]
+            .iter()
+            .all(|words| texts(&cy, main).contains(*words))
+    });
+    says(&ada, main, "For all three", &[&bea, &cy]);
+    assert!(!texts(&cy, main).contains("For a day"));
+}
