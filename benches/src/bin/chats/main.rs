@@ -36,16 +36,12 @@ fn timed(job: impl FnOnce() -> Result<()>) -> Result<f64> {
     Ok(start.elapsed().as_secs_f64())
 }
 
-/// Each member's kilobytes during a job and a pause after it, less `idle` in each second.
-fn traffic(
-    club: &Club,
-    idle: f64,
-    pause: Duration,
-    job: impl FnOnce() -> Result<()>,
-) -> Result<f64> {
+/// Each member's kilobytes during a job and its aftermath.
+fn traffic(club: &Club, job: impl FnOnce() -> Result<()>) -> Result<f64> {
     let before = loopback_bytes()?;
-    let seconds = timed(|| job().map(|()| sleep(pause)))?;
-    Ok((loopback_bytes()? - before) / 1e3 / club.members.len() as f64 - idle * seconds)
+    job()?;
+    sleep(AFTERMATH);
+    Ok((loopback_bytes()? - before) / 1e3 / club.members.len() as f64)
 }
 
 fn joining(club: &Club) -> Result<()> {
@@ -83,22 +79,22 @@ fn joining(club: &Club) -> Result<()> {
 /// The traffic at rest and for a message. Each sender has not written since the keys last changed.
 fn costs(club: &Club, label: &str, limit: f64) -> Result<()> {
     sleep(IDLE);
-    let idle = traffic(club, 0.0, IDLE, || Ok(()))?;
+    let (mut idle, mut busy) = (Vec::new(), Vec::new());
+    for sender in club.members.iter().rev().take(ROUNDS) {
+        idle.push(traffic(club, || Ok(()))?);
+        busy.push(traffic(club, || club.send(sender, "See you on Sunday"))?);
+    }
     report(
         &format!("a minute at rest, {label}"),
-        idle,
+        idle.iter().sum::<f64>() / ROUNDS as f64 * IDLE.div_duration_f64(AFTERMATH),
         "kB per member",
         Some(0.5),
     );
-    let mut all = Vec::new();
-    for sender in club.members.iter().rev().take(ROUNDS) {
-        all.push(traffic(club, idle / IDLE.as_secs_f64(), AFTERMATH, || {
-            club.send(sender, "See you on Sunday")
-        })?);
-    }
+    // Pings come in bursts, so only the keep-alive packets of the quietest period are subtracted.
+    let floor = idle.into_iter().fold(f64::INFINITY, f64::min);
     report(
         &format!("a message, {label}"),
-        median(all),
+        median(busy) - floor,
         "kB per member",
         Some(limit),
     );
