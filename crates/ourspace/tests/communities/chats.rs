@@ -177,11 +177,9 @@ fn a_newcomer_gets_the_history_without_its_disappearing_messages() {
     join(&bea, &poster);
     have_members(&[&ada, &bea], main);
     let set_timer = |value| {
-        drop(
-            ada.shell
-                .run(&["message", "settings", main, "--timer", value])
-                .ok(),
-        )
+        ada.shell
+            .run(&["message", "settings", main, "--timer", value])
+            .ok();
     };
     says(&ada, main, "Before", &[&bea]);
     set_timer("1d");
