@@ -157,6 +157,25 @@ fn context((device, mirror): Peers<'_>) -> String {
     format!("ourspace/host/1\n{device}\n{mirror}\n")
 }
 
+/// Puts their number before some bytes.
+fn with_length(bytes: &[u8]) -> Vec<u8> {
+    [
+        &u16::try_from(bytes.len()).unwrap_or(0).to_be_bytes(),
+        bytes,
+    ]
+    .concat()
+}
+
+/// The reverse, and what follows.
+fn split_by_length(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    rest.split_at_checked(u16::from_be_bytes(*length).into())
+}
+
+fn parse_json<T: DeserializeOwned>(json: &[u8]) -> Option<T> {
+    serde_json::from_slice(json).ok()
+}
+
 /// Joins a signature, an encoded grant and a value.
 fn encode(
     context: &str,
@@ -164,9 +183,21 @@ fn encode(
     value: &impl Serialize,
     sign: impl FnOnce(&[u8; 32]) -> Signature,
 ) -> Vec<u8> {
-    let json = serde_json::to_vec(value).unwrap_or_default();
-    let length = u16::try_from(grant.len()).unwrap_or(0).to_be_bytes();
-    let signed = [&length[..], grant, &json].concat();
+    encode_body(
+        context,
+        grant,
+        &serde_json::to_vec(value).unwrap_or_default(),
+        sign,
+    )
+}
+
+fn encode_body(
+    context: &str,
+    grant: &[u8],
+    body: &[u8],
+    sign: impl FnOnce(&[u8; 32]) -> Signature,
+) -> Vec<u8> {
+    let signed = [&with_length(grant), body].concat();
     [
         &sign(&sha256(&[context.as_bytes(), &signed].concat())).0[..],
         &signed,
@@ -175,14 +206,14 @@ fn encode(
 }
 
 /// Returns the value, its signer and the encoded grant.
-fn decode<'b, T: DeserializeOwned>(
+fn decode<'b, T>(
     context: &str,
     bytes: &'b [u8],
+    parse: fn(&[u8]) -> Option<T>,
 ) -> Option<(T, Account, &'b [u8])> {
     let (signature, signed) = bytes.split_first_chunk()?;
-    let (length, rest) = signed.split_first_chunk()?;
-    let (grant, json) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
-    let value = serde_json::from_slice(json).ok()?;
+    let (grant, body) = split_by_length(signed)?;
+    let value = parse(body)?;
     let signer = Signature(*signature)
         .signer(&sha256(&[context.as_bytes(), signed].concat()))
         .ok()?;
@@ -190,7 +221,11 @@ fn decode<'b, T: DeserializeOwned>(
 }
 
 fn decode_from_device<T: DeserializeOwned>(context: &str, bytes: &[u8]) -> Option<(T, Grant)> {
-    let (value, signer, grant) = decode(context, bytes)?;
+    verify_device(decode(context, bytes, parse_json)?)
+}
+
+/// Checks that the signer of a value is the device of its grant.
+fn verify_device<T>((value, signer, grant): (T, Account, &[u8])) -> Option<(T, Grant)> {
     let grant = verify_grant(grant, &mut KnownGrants::new())
         .ok()?
         .get()
@@ -207,13 +242,30 @@ impl Request {
         peers: Peers<'_>,
         sign: impl FnOnce(&[u8; 32]) -> Signature,
     ) -> Vec<u8> {
-        encode(&context(peers), &grant.to_bytes(), self, sign)
+        let mut body = serde_json::to_vec(self).unwrap_or_default();
+        if let Some(Action::Backup(part)) = &self.action {
+            body.push(0);
+            body.extend(with_length(&part.descriptor.0));
+            body.extend(&part.data.0);
+        }
+        encode_body(&context(peers), &grant.to_bytes(), &body, sign)
+    }
+
+    /// The bytes of a backup follow the JSON and a zero byte, since Base64 would add a third.
+    fn parse(body: &[u8]) -> Option<Self> {
+        let mut parts = body.splitn(2, |byte| *byte == 0);
+        let mut request: Self = parse_json(parts.next()?)?;
+        if let Some(Action::Backup(part)) = &mut request.action {
+            let (descriptor, data) = split_by_length(parts.next()?)?;
+            (part.descriptor, part.data) = (Blob(descriptor.to_vec()), Blob(data.to_vec()));
+        }
+        parts.next().is_none().then_some(request)
     }
 
     /// Verifies a request and its grant. The caller checks whether the grant has expired or is revoked.
     #[must_use]
     pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Grant)> {
-        decode_from_device::<Self>(&context(peers), bytes)
+        verify_device(decode(&context(peers), bytes, Self::parse)?)
             .filter(|(request, _)| request.accounts.len() <= MAX_ACCOUNTS)
     }
 }

@@ -9,8 +9,8 @@ use ourspace_protocol::{
     grant::SignedGrant,
     heads::Heads,
     host::{
-        Blob, Request,
-        backup::{Descriptor, Query},
+        Action, Blob, Request,
+        backup::{Descriptor, Part, Query},
         call::SignedCall,
         link::Claim,
     },
@@ -273,4 +273,27 @@ fn a_head_stands_beside_another_unless_that_may_have_merged_it() {
         "laptop",
         Vec::from_iter((1..=4).map(|byte| [byte; 32]))
     )));
+}
+
+#[test]
+fn a_backups_bytes_follow_the_json_of_its_request() {
+    let part = Part {
+        descriptor: Blob(vec![0, 1, 0]),
+        offset: 7,
+        data: Blob(vec![0; 3_000]),
+        requested: true,
+    };
+    let request = Request {
+        action: Some(Action::Backup(part)),
+        ..Request::default()
+    };
+    let grant = grant_of("phone");
+    let mut signed = request.sign(&grant, PEERS, by("phone"));
+    assert!(signed.len() < 3_500);
+    assert_eq!(
+        Request::verify(&signed, PEERS),
+        Some((request, grant.grant))
+    );
+    signed.pop();
+    assert_eq!(Request::verify(&signed, PEERS), None);
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Blob, Peers, context, decode, decode_from_device, encode};
+use super::{Blob, Peers, context, decode, decode_from_device, encode, parse_json};
 use crate::{
     account::Account,
     grant::{Grant, SignedGrant},
@@ -82,11 +82,13 @@ impl Descriptor {
     }
 }
 
-/// A part of an upload.
+/// A part of an upload. Its request carries the descriptor and the data outside the JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
+    #[serde(skip)]
     pub descriptor: Blob,
     pub offset: u64,
+    #[serde(skip)]
     pub data: Blob,
     /// Whether the user has asked for this backup, which turns backups on again.
     pub requested: bool,
@@ -111,7 +113,7 @@ impl Query {
     /// Verifies a signed query, and returns it with its signer.
     #[must_use]
     pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Account)> {
-        let (query, signer, grant) = decode(&context(peers), bytes)?;
+        let (query, signer, grant) = decode(&context(peers), bytes, parse_json)?;
         grant.is_empty().then_some((query, signer))
     }
 }

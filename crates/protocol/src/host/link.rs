@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-use super::{InvalidCode, PairingCode, Peers, context, decode, encode};
+use super::{InvalidCode, PairingCode, Peers, context, decode, encode, parse_json};
 use crate::{account::Account, hash::sha256, signature::Signature, time::Millis};
 
 pub const PREFIX: &str = "ourspace-link:";
@@ -96,7 +96,7 @@ impl Claim {
 
     #[must_use]
     pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<Self> {
-        let (claim, signer, grant) = decode::<Self>(&context(peers), bytes)?;
+        let (claim, signer, grant) = decode(&context(peers), bytes, parse_json::<Self>)?;
         (grant.is_empty() && signer == claim.device).then_some(claim)
     }
 }
