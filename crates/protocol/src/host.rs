@@ -221,11 +221,16 @@ fn decode<'b, T>(
 }
 
 fn decode_from_device<T: DeserializeOwned>(context: &str, bytes: &[u8]) -> Option<(T, Grant)> {
-    verify_device(decode(context, bytes, parse_json)?)
+    parse_from_device(context, bytes, parse_json)
 }
 
-/// Checks that the signer of a value is the device of its grant.
-fn verify_device<T>((value, signer, grant): (T, Account, &[u8])) -> Option<(T, Grant)> {
+/// Decodes a value whose signer is the device of its grant.
+fn parse_from_device<T>(
+    context: &str,
+    bytes: &[u8],
+    parse: fn(&[u8]) -> Option<T>,
+) -> Option<(T, Grant)> {
+    let (value, signer, grant) = decode(context, bytes, parse)?;
     let grant = verify_grant(grant, &mut KnownGrants::new())
         .ok()?
         .get()
@@ -265,7 +270,7 @@ impl Request {
     /// Verifies a request and its grant. The caller checks whether the grant has expired or is revoked.
     #[must_use]
     pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Grant)> {
-        verify_device(decode(&context(peers), bytes, Self::parse)?)
+        parse_from_device(&context(peers), bytes, Self::parse)
             .filter(|(request, _)| request.accounts.len() <= MAX_ACCOUNTS)
     }
 }
