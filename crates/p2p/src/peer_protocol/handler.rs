@@ -62,6 +62,8 @@ enum Outbound {
     Refused,
     /// Closed after a protocol violation.
     Closed,
+    /// The connection does not carry the protocol, in either direction.
+    Disabled,
 }
 
 impl Handler {
@@ -75,6 +77,11 @@ impl Handler {
             speaks: false,
             pace,
         }
+    }
+
+    /// Opens and keeps no stream, so that the connection can become idle.
+    pub(super) fn disable(&mut self) {
+        self.outbound = Outbound::Disabled;
     }
 
     /// Records protocol support once the peer opens a stream. An open outbound stream proves
@@ -194,12 +201,13 @@ impl ConnectionHandler for Handler {
                     self.fault("peer did not accept a stream");
                 }
             }
-            Outbound::Refused | Outbound::Closed => {}
+            Outbound::Refused | Outbound::Closed | Outbound::Disabled => {}
         }
     }
 
     fn on_connection_event(&mut self, event: ConnectionEvent<'_, Wire, Wire, (), ()>) {
         match event {
+            _ if matches!(self.outbound, Outbound::Disabled) => {}
             ConnectionEvent::FullyNegotiatedInbound(FullyNegotiatedInbound {
                 protocol, ..
             }) => {

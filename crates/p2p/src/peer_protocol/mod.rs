@@ -198,9 +198,14 @@ impl NetworkBehaviour for Behaviour {
         _: PeerId,
         address: &Multiaddr,
         _: Endpoint,
-        _: PortUse,
+        port_use: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        Ok(self.begin(connection, address, address))
+        let mut handler = self.begin(connection, address, address);
+        // Only an AutoNAT dial-back takes a new port, and the peer has another connection.
+        if port_use == PortUse::New {
+            handler.disable();
+        }
+        Ok(handler)
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use libp2p::{PeerId, request_response::Message};
-use ourspace_protocol::{link::Address, time::Millis};
+use ourspace_protocol::{backoff::Backoff, link::Address, time::Millis};
 
 use super::Task;
 use crate::{address::is_ipv6, bytes_protocol::Event, peer_list::peer_list};
@@ -15,8 +15,17 @@ const INTERVAL: Millis = 60_000;
 /// The share of a response that goes to relays.
 const MAX_RELAYS: usize = 3;
 
-/// When each peer was last asked.
-pub(super) type Requests = BTreeMap<PeerId, Millis>;
+/// The wait before the same peer is asked again.
+const BACKOFF: Backoff = Backoff::from_millis(INTERVAL, 32 * INTERVAL);
+
+/// The last request to a peer.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LastRequest {
+    at: Millis,
+    retries: u32,
+}
+
+pub(super) type Requests = BTreeMap<PeerId, LastRequest>;
 
 impl Task {
     /// Asks the peers whose turn it is, if this node needs more.
@@ -26,18 +35,20 @@ impl Task {
             return;
         }
         let requests = &mut self.peer_requests;
-        let is_recent = |at: &Millis| now < at + INTERVAL;
-        requests.retain(|peer, at| is_recent(at) || self.peers.speaks(peer));
+        let is_recent = |last: &LastRequest| now < last.at + INTERVAL;
+        requests.retain(|peer, last| is_recent(last) || self.peers.speaks(peer));
         let allowed =
-            MAX_REQUESTS.saturating_sub(requests.values().filter(|at| is_recent(at)).count());
+            MAX_REQUESTS.saturating_sub(requests.values().filter(|last| is_recent(last)).count());
+        let is_due = |last: &LastRequest| now >= last.at + BACKOFF.millis(last.retries);
         let peers = self
             .peers
             .iter()
-            .filter(|(id, peer)| peer.speaks && !requests.get(id).is_some_and(is_recent));
+            .filter(|(id, peer)| peer.speaks && requests.get(id).is_none_or(is_due));
         let mut peers: Vec<PeerId> = peers.map(|(id, _)| *id).collect();
-        peers.sort_by_key(|peer| requests.get(peer).copied());
+        peers.sort_by_key(|peer| requests.get(peer).map(|last| last.at));
         for peer in peers.into_iter().take(allowed) {
-            requests.insert(peer, now);
+            let retries = requests.get(&peer).map_or(0, |last| last.retries + 1);
+            requests.insert(peer, LastRequest { at: now, retries });
             self.swarm
                 .behaviour_mut()
                 .peer_exchange
