@@ -26,7 +26,7 @@ fn view(host: &Host) -> Value {
     list(&all).first().cloned().unwrap_or_default()
 }
 
-fn banned(host: &Host) -> BTreeSet<String> {
+pub(super) fn banned(host: &Host) -> BTreeSet<String> {
     serde_json::from_value(view(host)["banned"].clone()).unwrap_or_default()
 }
 
@@ -59,6 +59,7 @@ impl World {
                     .all(|one| all.contains(&one.node.account))
             });
         }
+        self.found_groups(&id);
         self.community.id = Some(id);
     }
 

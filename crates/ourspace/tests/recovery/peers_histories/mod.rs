@@ -6,7 +6,7 @@
 //! - What was there when a device said "safe" is there after a restore.
 //! - While a device says "safe", nothing waits to be sent.
 //! - A link that its mirror has closed admits nobody, and nobody reads what preceded their join.
-//! - A banned member of a private community or a group reads nothing from a device that knew of the ban, and the others read on.
+//! - A banned member of a private community, its chat or a group reads nothing from a device that knew of the ban, and the others read on.
 //! - A revocation loses no post or removal that the mirror had.
 
 mod checks;

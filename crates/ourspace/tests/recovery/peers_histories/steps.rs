@@ -174,17 +174,14 @@ impl World {
             Step::Invite(at) => self.invite(at),
             Step::Join(at) => self.join(at),
             Step::Revoke(at) => self.revoke(at),
-            Step::Found => {
-                self.found();
-                self.found_group();
-            }
+            Step::Found => self.found(),
             Step::Ban(at, friend) => {
                 self.ban(at, friend);
                 self.remove_member(at, friend);
             }
             Step::Write(at) => {
                 self.write(at);
-                self.say(at);
+                self.say_in_each(at);
             }
             Step::MirrorOff => self.mirror.kill(),
             Step::MirrorOn => self.start_mirror(),

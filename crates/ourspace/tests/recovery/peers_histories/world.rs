@@ -17,6 +17,7 @@ use super::{
     checks::{Checks, Outcome, Removal, Texts},
     club::Club,
     community::Community,
+    group::Groups,
 };
 use crate::{
     chain::{list, text},
@@ -134,7 +135,7 @@ pub(super) struct World {
     pub(super) checks: Checks,
     pub(super) club: Club,
     pub(super) community: Community,
-    pub(super) group: super::group::Group,
+    pub(super) groups: Groups,
     texts: usize,
     pub(super) days: u64,
     /// Reserves the ports after its own, which are below those that the system hands out.
@@ -174,7 +175,7 @@ impl World {
             checks: Checks::default(),
             club: Club::default(),
             community: Community::default(),
-            group: Default::default(),
+            groups: Groups::default(),
             texts: 0,
             days: 0,
             _ports: ports,
@@ -398,7 +399,7 @@ impl World {
         }
         self.check_club();
         self.check_community();
-        self.check_group();
+        self.check_groups();
         std::mem::take(&mut self.checks.outcome)
     }
 }
