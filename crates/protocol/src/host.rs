@@ -81,25 +81,31 @@ impl fmt::Debug for Blob {
 #[serde(default)]
 pub struct Request {
     /// The secret of a pairing code. Such a request only pairs.
+    #[serde(skip_serializing_if = "is_default")]
     pub pair: Option<[u8; 16]>,
     /// Ends this device's use of the mirror.
+    #[serde(skip_serializing_if = "is_default")]
     pub leave: bool,
     /// With `leave`: also ends the use by the account's other devices.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub all_devices: bool,
     /// The root of the user's feed on this device.
+    #[serde(skip_serializing_if = "is_default")]
     pub root: String,
     /// Other accounts whose feeds and mailboxes to keep, the most important first.
+    #[serde(skip_serializing_if = "is_default")]
     pub accounts: Vec<Account>,
     /// How many of the last `accounts` are no secret. The mirror guards the others' feeds (spec 8.14).
+    #[serde(skip_serializing_if = "is_default")]
     pub public: usize,
     /// The ntfy topic to alert while the device is offline.
+    #[serde(skip_serializing_if = "is_default")]
     pub alerts: Option<String>,
     /// The version of the device's [alert rules](alerts::Rules), while its alerts are on.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub rules: Option<Blob>,
     /// What else to do, once.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub action: Option<Action>,
 }
 
@@ -404,8 +410,11 @@ pub struct Response {
     /// For [`Action::Link`]: the device that has scanned the code.
     #[serde(skip_serializing_if = "is_default")]
     pub claim: Option<Box<link::Claim>>,
-    /// Whether it speaks this version of the protocol. A report without it is from a mirror that is too old to use.
+    /// Whether it answers [calls](call).
     #[serde(rename = "calls", skip_serializing_if = "is_default")]
+    pub has_calls: bool,
+    /// Whether it speaks this version of the protocol. Otherwise it keeps no group, community or backup for this device.
+    #[serde(rename = "logs", skip_serializing_if = "is_default")]
     pub is_current: bool,
     /// Whether the user is in its directory.
     #[serde(skip_serializing_if = "is_default")]
@@ -415,7 +424,7 @@ pub struct Response {
     pub operator: Option<u32>,
 }
 
-/// Fields with their defaults are left out, since a backup of each message gets a response.
+/// Fields with their defaults are left out, since the backup of each message takes a request and a response.
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -88,6 +88,28 @@ test("a file in a message can have 16 MiB, and survives a restore", async (t) =>
   );
 });
 
+test("a phone sends and downloads a group's large file", async (t) => {
+  const { ada, invite } = await club(t);
+  const { id } = await ada.run("chat", "create", "Choir");
+  const bea = await new Phone(t).join(await invite("--group", id), "Bea");
+  const path = join(folder(), "a.bin");
+  const size = 40e6;
+  writeFileSync(path, randomBytes(size));
+  await bea.go(`/messages/${id}`);
+  await bea.app.locator("#send [type=file]").setInputFiles(path);
+  await bea.app.locator("#send .submit").click();
+  await ada.sees("a.bin", "message", "list", id);
+  const [sent] = await ada.run("message", "list", id);
+  await ada.run("message", "download", id, sent.id);
+  await ada.sees('"state":"complete"', "message", "list", id);
+
+  await ada.run("message", "send-file", id, path);
+  await bea.press("Download");
+  const received = bea.app.locator(".bubble a[download]").nth(1);
+  await received.waitFor();
+  assert.equal(await received.evaluate(async ({ href }) => (await (await fetch(href)).blob()).size), size);
+});
+
 test("a community's files beyond 150 MB are evicted, so new posts keep arriving", async (t) => {
   const { ada } = await club(t);
   const { id } = await ada.run("community", "create", "Choir", "--public");

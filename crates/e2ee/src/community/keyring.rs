@@ -266,14 +266,20 @@ impl Keyring {
         own.filter_map(lacking).collect()
     }
 
-    /// Adds the keys of a group's settings that another keyring has. They open no message, and are never erased.
-    pub fn add_settings(&mut self, graph: &KeyGraph, other: &Self) {
-        let is_setting = |id: &KeyId| graph.keys.get(id).is_some_and(|key| key.public.is_none());
+    /// Adds the keys of another keyring that newcomers get, and that a backup may therefore have: those of a group's
+    /// settings, and of a chat's history.
+    pub fn add_lasting(&mut self, graph: &KeyGraph, other: &Self) {
+        let is_lasting = |id: &KeyId| {
+            graph
+                .keys
+                .get(id)
+                .is_some_and(|key| key.public.is_none() || graph.has_history && !key.is_timed)
+        };
         self.keys.extend(
             other
                 .keys
                 .iter()
-                .filter(|(id, _)| is_setting(id))
+                .filter(|(id, _)| is_lasting(id))
                 .map(|(id, key)| (*id, key.clone())),
         );
     }

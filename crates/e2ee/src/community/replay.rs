@@ -207,6 +207,7 @@ impl Community {
             converted: None,
             parent: None,
             listed: BTreeMap::new(),
+            unlisted: BTreeSet::new(),
             ousted: BTreeSet::new(),
             claimants: BTreeSet::new(),
             successor_keys: BTreeMap::new(),
@@ -260,7 +261,10 @@ impl Community {
                 Body::Timer { seconds } => self.timer = *seconds,
                 Body::Pins { items } => self.pins.clone_from(items),
                 Body::Chats { chats } => self.chats.clone_from(chats),
-                Body::Chat { id, name, .. } if name.is_empty() => drop(self.listed.remove(id)),
+                Body::Chat { id, name, .. } if name.is_empty() => {
+                    self.listed.remove(id);
+                    self.unlisted.insert(*id);
+                }
                 Body::Chat { id, name, everyone } => self.listed.extend([(
                     *id,
                     Listing {

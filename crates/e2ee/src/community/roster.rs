@@ -7,7 +7,7 @@ use ourspace_protocol::account::Account;
 use super::{
     body::Body,
     entry::Entry,
-    keys::{Prekey, PublicKey, ReaderTag, Recipient, SlotTag},
+    keys::{KeyId, Prekey, PublicKey, ReaderTag, Recipient, SlotTag},
     member_tag,
     state::Community,
 };
@@ -59,6 +59,10 @@ impl Roster {
 
     pub(super) fn has_own(&self, audience: &BTreeSet<SlotTag>) -> bool {
         self.own.iter().any(|tag| audience.contains(tag))
+    }
+
+    pub fn recipients(&self) -> Vec<Recipient> {
+        self.outside(&BTreeSet::new()).cloned().collect()
     }
 
     pub fn device_count(&self) -> usize {
@@ -176,6 +180,25 @@ impl Community {
             .into_iter()
             .map(|(account, devices)| (account, newest(devices)))
             .collect()
+    }
+
+    /// In a converted group: the recipients who were members before, unless `key` is meant for nobody else.
+    pub fn converted_roster(
+        &self,
+        entries: &[Entry],
+        own: &Recipient,
+        key: KeyId,
+    ) -> Option<Roster> {
+        let members = self.converted.as_ref()?.members.keys();
+        let earlier = BTreeSet::from_iter(members.map(|account| self.reader_tag(*account)));
+        if self.keys.as_ref()?.readers([key]).is_subset(&earlier) {
+            return None;
+        }
+        let mut entries = entries.to_vec();
+        entries.retain(|entry| earlier.contains(&self.reader_tag(entry.author)));
+        let mut roster = self.roster(&entries, own, false);
+        roster.accounts.retain(|account| earlier.contains(account));
+        Some(roster)
     }
 
     /// The recipients among some `member_key` entries, and this device with its newest key. `is_timed` asks for a key

@@ -66,6 +66,8 @@ pub struct Community {
     /// In a chat inside a community: that community. In a community: the chats that its members can join.
     pub parent: Option<Parent>,
     pub listed: BTreeMap<GroupId, Listing>,
+    /// The chats whose listing has been ended.
+    pub unlisted: BTreeSet<GroupId>,
     /// The banned accounts, without those that are only retired.
     pub(super) ousted: BTreeSet<Account>,
     /// The accounts that claim to continue one that was ever let in.

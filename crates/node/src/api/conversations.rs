@@ -181,6 +181,18 @@ impl Messages<'_> {
         } else {
             files::stage(self.0.home(), input, original)?
         };
+        let is_large = staged
+            .body
+            .file()
+            .is_some_and(|file| file.size > SMALL_FILE);
+        // A group's files go through its holders.
+        if is_large
+            && !matches!(to.peer, Peer::Group(_))
+            && (ourspace_platform::IN_BROWSER
+                || self.0.home().is_tor_only().map_err(MessageError::from)?)
+        {
+            return Err(MessageError::FileNeedsTox.into());
+        }
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         let name = staged
             .extension

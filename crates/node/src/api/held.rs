@@ -39,8 +39,8 @@ const FOR_DEFAULT: &str = "this device has yet to learn your default audience fr
     you can also set it with `ourspace settings --audience`";
 const FOR_EARLIER_DEVICE: &str = "an earlier device of yours, which could read it, has yet to be revoked or approved; \
     see `ourspace device list`";
-const FOR_COMMUNITY: &str = "this device has yet to hear from a mirror or a member that keeps the community, \
-    where someone may have joined or been banned";
+const FOR_COMMUNITY: &str = "this device has yet to hear from a mirror or a member that keeps the group or community, \
+    where someone may have joined or been removed";
 
 /// What waits to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]

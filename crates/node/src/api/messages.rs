@@ -304,7 +304,7 @@ impl Snapshot<'_> {
     pub fn conversations(&self, status: &ChatStatus) -> Result<Vec<ContactView>, ReadError> {
         let mut all = Vec::new();
         for one in self.reader.private()?.contacts()? {
-            let view = view::contact(&self.reader, self.own, self.now, one, status)?;
+            let view = self.contact_view(one, status)?;
             let is_listed = view.state.is_active()
                 || view.state == ContactState::Incoming
                 || view
@@ -329,13 +329,19 @@ impl Snapshot<'_> {
     /// One peer, whether or not it is a contact.
     pub fn contact(&self, peer: Peer, status: &ChatStatus) -> Result<ContactView, ReadError> {
         let contact = self.reader.private()?.contact(peer)?;
-        view::contact(
-            &self.reader,
-            self.own,
-            self.now,
-            contact.unwrap_or(Contact::new(peer, 0)),
-            status,
-        )
+        self.contact_view(contact.unwrap_or(Contact::new(peer, 0)), status)
+    }
+
+    fn contact_view(
+        &self,
+        contact: Contact,
+        status: &ChatStatus,
+    ) -> Result<ContactView, ReadError> {
+        let mut view = view::contact(&self.reader, self.own, self.now, contact, status)?;
+        view.last
+            .iter_mut()
+            .try_for_each(|last| self.note_obstacle(last))?;
+        Ok(view)
     }
 
     /// The latest messages of a conversation, or those before one of them, oldest first.
@@ -381,7 +387,11 @@ impl Snapshot<'_> {
         let expired = private.expired_messages(self.now)?;
         all.into_iter()
             .filter(|one| !expired.contains(&one.number))
-            .map(|one| Ok(MessageView::new(private, self.own, self.now, one, status)?))
+            .map(|message| {
+                let mut view = MessageView::new(private, self.own, self.now, message, status)?;
+                self.note_obstacle(&mut view)?;
+                Ok(view)
+            })
             .collect()
     }
 

@@ -36,6 +36,7 @@ mod foreign_posts;
 mod friends;
 mod gate;
 mod gittorrent;
+mod group_obstacles;
 mod held;
 mod hosted_sites;
 mod hosting;

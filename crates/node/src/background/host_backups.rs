@@ -178,7 +178,7 @@ impl Node {
     fn next_step(&self, host: &Host) -> Result<Step> {
         let reader = self.home().store().read()?;
         let now = self.now();
-        let is_ready = host.is_usable() && host.failure.is_none();
+        let is_ready = host.is_usable() && host.response.is_current && host.failure.is_none();
         // A paused device is still catching up.
         if !is_ready || !self.home().may_sign_unasked()? {
             return Ok(Step::Sleep);
@@ -351,7 +351,7 @@ fn holds_acks(host: &Host) -> bool {
         true => host.backup.failures == 0 || host.backup.cause == Some(BackupCause::Interrupted),
         false => host.backup.failures == 0 && host.failure.is_none(),
     };
-    is_working && host.is_usable()
+    is_working && host.is_usable() && host.response.is_current
 }
 
 /// A chain without a backup, which keeps the changes after a round in the log.

@@ -194,7 +194,7 @@ impl Node {
     async fn send_with_rules(&self, host: &Host, request: &Request) -> Result<Response, HostError> {
         let mut response = self.exchange_with_host(host, request).await?;
         let reader = self.home().store().read()?;
-        if response.is_current
+        if response.has_calls
             && response.rules != request.rules
             && let Some(outline) =
                 Outline::read(&reader, self.account(), host.contacts)?.filter(|_| !host.leaving)

@@ -5,7 +5,7 @@ use std::cell::Cell;
 use ourspace_e2ee::{
     chat::MessageId,
     community::{
-        Body, Community, Content, Entry, INHERITED, Keyring, MAX_LISTED, Posting, Presence,
+        Body, Community, Content, Entry, INHERITED, KeyId, Keyring, MAX_LISTED, Posting, Presence,
     },
     group::{GroupId, MAX_NAME, NAME_CHARS},
     post::{Avatar, FileKeys},
@@ -61,6 +61,8 @@ pub(crate) struct Editor<'t, 'w> {
     pub(crate) clearance: Clearance,
     /// What the entries so far require. It is checked last, so that other errors come first.
     needed: Cell<Heard>,
+    /// A key that the readers of the next message need as well.
+    pub(super) second_key: Option<KeyId>,
 }
 
 pub(crate) fn name_of(text: &str) -> Result<String> {
@@ -97,6 +99,7 @@ impl<'t, 'w> Editor<'t, 'w> {
             identity,
             clearance: Clearance::new(Scope::Community(id), Heard::Nothing),
             needed: Cell::new(Heard::Nothing),
+            second_key: None,
         })
     }
 

@@ -55,6 +55,10 @@ pub enum CommunityError {
         "a ban or a revocation is waiting, and nothing is encrypted until that has gone; see `ourspace held`"
     )]
     ShutOutFirst,
+    #[error("the community does not list that chat")]
+    NotListed,
+    #[error("that account has moved to a new one, and cannot come back")]
+    Moved,
     #[error("that post is not in this community")]
     NoPost,
     #[error(

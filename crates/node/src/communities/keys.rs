@@ -70,6 +70,7 @@ impl Editor<'_, '_> {
         let mut keys = vec![self.key_for(has_timer || self.has_timer()?)?];
         keys.extend(
             self.key_of_edited(&content.body)?
+                .or(self.second_key)
                 .filter(|key| !keys.contains(key)),
         );
         let sealed = self
@@ -239,7 +240,7 @@ impl Editor<'_, '_> {
         self.sign_as_member(share(id, key, self.psk()?, recipients, &mut attach::rng()?))
     }
 
-    fn replace_key(&mut self, roster: &Roster, recipients: &[Recipient]) -> Result<()> {
+    fn replace_key(&mut self, roster: &Roster, recipients: &[Recipient]) -> Result<KeyId> {
         // The earlier keys reach the members whom this device has yet to fetch. Without one, it has to know them all.
         if !self.private_graph()?.inherits(roster) && self.membership()?.backfill.is_some() {
             return Err(CommunityError::NoHistory);
@@ -251,8 +252,22 @@ impl Editor<'_, '_> {
             .content(self.private_graph()?.new_key(&key, roster, recipients)?);
         let new = self.signed(content, &FileKeys::new())?;
         self.sign_as_member(share(new.entry.id, &key, self.psk()?, recipients, &mut rng))?;
+        let id = new.entry.id;
         // This device opens its own slot.
-        self.store(vec![new])
+        self.store(vec![new]).map(|()| id)
+    }
+
+    /// Makes a key for the members whom a converted group had before, if anyone has joined since.
+    pub(super) fn key_for_converted(&mut self) -> Result<Option<KeyId>> {
+        self.need(Heard::Removals);
+        let key = self.current_key()?;
+        let own = self.prekey()?.0;
+        let roster = self
+            .state()?
+            .converted_roster(&self.member_key_entries()?, &own, key);
+        roster
+            .map(|roster| self.replace_key(&roster, &roster.recipients()))
+            .transpose()
     }
 
     /// A key that all members can open and nobody else, and that leads to the history. It is made or shared first if necessary.
@@ -284,7 +299,7 @@ impl Editor<'_, '_> {
             match self.keyring()?.plan(self.private_graph()?, &roster) {
                 Plan::Use(key) => return self.settle_on(key).map(|()| key),
                 Plan::Share(key, recipients) => self.grant(key, &recipients)?,
-                Plan::Replace(recipients) => self.replace_key(&roster, &recipients)?,
+                Plan::Replace(recipients) => self.replace_key(&roster, &recipients).map(drop)?,
             }
         }
         Err(CommunityError::NoKey)

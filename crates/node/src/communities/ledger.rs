@@ -2,6 +2,7 @@
 
 mod causes;
 mod links;
+mod names;
 mod restore;
 mod state_cache;
 mod unlock;
@@ -87,6 +88,22 @@ impl Signed {
 pub(crate) fn state_entries(private: Private<'_>, row: &CommunityRow) -> Result<Vec<Entry>> {
     let all = private.community_entries(row, &Selection::State, usize::MAX)?;
     Ok(all.into_iter().map(|one| one.entry).collect())
+}
+
+fn hour_of(author: Account, date: Millis) -> Selection {
+    let start = date / HOUR * HOUR;
+    Selection::Author(author, start..=start + HOUR - 1)
+}
+
+/// Whether a member has written all that a group takes in this hour.
+pub(crate) fn has_used_hour(
+    private: Private<'_>,
+    id: GroupId,
+    author: Account,
+    now: Millis,
+) -> Result<bool> {
+    let count = |row| private.count_community_entries(&row, &hour_of(author, now));
+    Ok(private.community(id)?.map_or(Ok(0), count)? >= HOURLY_GROUP_ENTRIES)
 }
 
 /// How far ahead of this device's clock a holder's is believed to be: 30 days.
@@ -209,6 +226,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         all.truncate(verdicts.len());
         let mut rejection = barred.first().map(|_| Rejection::Refused);
         let mut has_changed = false;
+        let mut has_slots = false;
         for one in batch {
             let entry = &one.entry;
             let own = Selection::AuthorKind(entry.author, EntryKind::State);
@@ -233,7 +251,12 @@ impl<'t, 'w> Ledger<'t, 'w> {
                 all.push(entry.clone());
                 verdicts.push(Verdict::Shown);
                 has_changed = true;
+                has_slots |= matches!(entry.content.body, Body::Slots { .. });
             }
+        }
+        if has_slots {
+            // Another device has given out keys. If all kept their waits, they would act at once on what it missed.
+            self.change_membership(|membership| membership.keys.due = None)?;
         }
         if has_changed {
             let new = state_cache::state_from(private, &self.row, || Ok(all.clone()))?;
@@ -243,6 +266,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
             }
             self.judge_again(old.as_deref())?;
             self.describe()?;
+            self.name_successors()?;
             self.unlock()?;
             self.purge()?;
         }
@@ -325,8 +349,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
         } else {
             HOURLY_ENTRIES
         };
-        let start = entry.date / HOUR * HOUR;
-        let hour = Selection::Author(entry.author, start..=start + HOUR - 1);
+        let hour = hour_of(entry.author, entry.date);
         if EntryKind::of(entry) == EntryKind::Erasure || self.count(&hour)? < limit {
             return Ok(true);
         }
@@ -356,17 +379,6 @@ impl<'t, 'w> Ledger<'t, 'w> {
         self.reader.as_ref().map_or(Ok(()), |reader| {
             reader.refresh(self.writer, &self.row, post, self.now)
         })
-    }
-
-    /// Stores the name and the image of a member who has joined, and may never post.
-    fn note_author(&self, entry: &Entry) -> Result<()> {
-        let Some(reader) = &self.reader else {
-            return Ok(());
-        };
-        match reader.keyring().open(entry.clone()) {
-            Ok(Some(opened)) => reader.note_author(self.writer, &opened.entry, self.now),
-            _ => Ok(()),
-        }
     }
 
     /// Carries out what follows from an entry that is new, or has a new verdict.

@@ -12,7 +12,7 @@ use ourspace_e2ee::{
     link_keys::ShortLink,
     post::PostId,
 };
-use ourspace_protocol::{account::Account, time::MAX_MILLIS};
+use ourspace_protocol::{account::Account, time::MAX_MILLIS, tox::Peer};
 use ourspace_store::{EntryKind, Selection};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     CommunityError,
     editor::{Editor, lists, name_of},
+    membership::id_of,
     view::{ChatEntry, PostingMode},
 };
 use crate::publishing::clearance::Heard;
@@ -40,6 +41,8 @@ pub struct CommunityChange {
     pub posting: Option<PostingMode>,
     /// The group chats that it lists. Every reader sees their links.
     pub chats: Option<Vec<ChatEntry>>,
+    /// A chat inside it to stop listing, for good. Its members keep it, and newcomers are no longer put in it.
+    pub unlist_chat: Option<Peer>,
 }
 
 /// A moderator's decision about an account or a post.
@@ -85,6 +88,9 @@ impl Editor<'_, '_> {
             && mode != self.state()?.posting(MAX_MILLIS)
         {
             self.set_posting(mode)?;
+        }
+        if let Some(chat) = change.unlist_chat {
+            self.unlist_chat(id_of(chat)?)?;
         }
         change.chats.map_or(Ok(()), |all| self.set_chats(all))
     }
@@ -151,6 +157,9 @@ impl Editor<'_, '_> {
                 Err(CommunityError::IsModerator)
             }
             Decision::Ban { account, erase } => self.ban(account, erase),
+            Decision::Unban(account) if state.retired.contains(&account) => {
+                Err(CommunityError::Moved)
+            }
             Decision::Unban(account) => {
                 self.decide(Body::Unban { account })?;
                 self.renew_key()

@@ -21,6 +21,9 @@ pub(crate) struct Progress {
     pub(crate) owes_files: bool,
     /// Why the holder did not store the last of those, or of the files.
     pub(crate) rejection: Option<Rejection>,
+    /// Whether the last large file did not fit in the user's quota there.
+    #[serde(default)]
+    pub(crate) is_over_quota: bool,
 }
 
 /// What a device stores about one peer.
@@ -63,6 +66,14 @@ impl HolderState {
             false => private.put_document(&one),
         }
     }
+}
+
+/// How far a community is synced with each holder that has had it.
+pub(crate) fn at_holders(private: Private<'_>, id: GroupId) -> Result<Vec<Progress>, StoreError> {
+    let all = private.documents::<HolderState>()?.into_iter();
+    Ok(all
+        .filter_map(|mut holder| holder.progress.remove(&id))
+        .collect())
 }
 
 /// Forgets how far a community was synced, because it is no longer stored.

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ourspace_e2ee::community::{Body, ChatLink, Community, Entry, Posting, Presence};
+use ourspace_e2ee::{
+    community::{Body, ChatLink, Community, Entry, Posting, Presence},
+    group::GroupId,
+};
 use ourspace_protocol::{
     account::Account,
     feed::model::Target,
@@ -17,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     items, ledger,
     membership::{Membership, NotificationLevel},
-    page,
+    page, parents,
     progress::HolderState,
 };
 use crate::{
@@ -85,6 +88,8 @@ pub struct ChildChat {
     pub name: String,
     /// Whether you are in it.
     pub joined: bool,
+    /// Whether any member can find and join it.
+    pub listed: bool,
 }
 
 /// A community that the user is in.
@@ -224,11 +229,12 @@ fn child_chats(
     own: Account,
     state: &Community,
 ) -> Result<Vec<ChildChat>, StoreError> {
-    let chat = |id: Peer, name: &str, joined| {
+    let chat = |id: GroupId, name: &str, joined| {
         (
             id,
             ChildChat {
-                id,
+                id: id.peer(),
+                listed: state.listed.contains_key(&id),
                 name: name.to_owned(),
                 joined,
             },
@@ -238,18 +244,14 @@ fn child_chats(
         state
             .listed
             .iter()
-            .map(|(id, listing)| chat(id.peer(), &listing.name, false)),
+            .map(|(id, listing)| chat(*id, &listing.name, false)),
     );
     for group in Group::all(private)?
         .iter()
         .filter(|group| group.parent == Some(state.id))
     {
         if let state @ (ChatState::Joined | ChatState::Invited) = group.state(own) {
-            all.extend([chat(
-                group.id.peer(),
-                &group.name,
-                state == ChatState::Joined,
-            )]);
+            all.extend([chat(group.id, &group.name, state == ChatState::Joined)]);
         }
     }
     let mut all = Vec::from_iter(all.into_values());
@@ -320,10 +322,9 @@ pub(crate) fn community(
         && matches!(view.state, MemberState::Member | MemberState::Moderator);
     if state.is_moderator(own) {
         view.held = items::held(private, row)?.len();
-        let requests = private.community_entries(row, &Selection::Requests, usize::MAX)?;
+        let requests = requests(private, row, &state)?;
         view.requests =
-            std::collections::BTreeSet::from_iter(requests.iter().map(|one| one.entry.author))
-                .len();
+            std::collections::BTreeSet::from_iter(requests.iter().map(|entry| entry.author)).len();
     }
     view.posting = match state.posting(MAX_MILLIS) {
         Posting::Members => PostingMode::Members,
@@ -333,6 +334,7 @@ pub(crate) fn community(
     view.join_button = page::join_link(private, row, &state, now)?.is_some();
     view.moderators = moderators(&state);
     view.banned = state.bans.keys().copied().collect();
+    view.banned.retain(|account| state.is_ousted(*account));
     view.picture = !state.picture.is_empty();
     for &(account, id) in &state.pins {
         let is_shown = private
@@ -388,5 +390,20 @@ pub(crate) fn members(
         });
     }
     all.sort_by_cached_key(|one| (!one.moderator, one.display_name.to_lowercase()));
+    Ok(all)
+}
+
+/// The requests to join that wait for approval, without those of people whom another link has admitted since.
+pub(crate) fn requests(
+    private: Private<'_>,
+    row: &CommunityRow,
+    state: &Community,
+) -> Result<Vec<Entry>, StoreError> {
+    let mut all = Vec::new();
+    for stored in private.community_entries(row, &Selection::Requests, usize::MAX)? {
+        if !parents::is_listed(private, row, state, stored.entry.author)? {
+            all.push(stored.entry);
+        }
+    }
     Ok(all)
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use ourspace_e2ee::{community::Entry, group::GroupId};
+use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{
     backoff::Backoff,
     host::{
@@ -22,8 +22,8 @@ use super::{
 };
 use crate::{
     communities::{
-        ledger::{Ledger, MAX_BYTES, Signed},
-        membership::{Backfill, Membership},
+        ledger::{Ledger, Signed},
+        membership::Membership,
         paging::{payloads, read_page},
         progress::{HolderState, Progress},
         readers::Caller,
@@ -44,8 +44,6 @@ const LATE_COMPARE_DELAY: Backoff =
 /// The shortest time between two checks of what is to be signed without the user.
 const MAINTENANCE_INTERVAL: Millis = 2_000;
 const INTRODUCTION_RETRY: Millis = 10_000;
-/// How long the holder that supplies the history may pause before another takes over.
-const BACKFILL_TIMEOUT: Millis = 15_000;
 
 /// What a device knows of one community at one holder while it runs.
 #[derive(Debug, Default)]
@@ -246,7 +244,8 @@ impl Exchange<'_> {
         }
         Ok(())
     }
-    fn save(
+
+    pub(super) fn save(
         &self,
         ledger: &Ledger<'_, '_>,
         progress: Progress,
@@ -362,6 +361,7 @@ impl Exchange<'_> {
         let progress = Progress {
             read: self.remote.summary.unwrap_or_default().last,
             has_state: true,
+            is_over_quota: old.is_over_quota,
             sent: if has_unsent { row.last } else { old.sent },
             // Another holder may have passed on the entries, but not their files.
             owes_files: (old.owes_files || has_unsent)
@@ -422,63 +422,5 @@ impl Exchange<'_> {
         })?;
         self.node.communities().changed();
         Ok(())
-    }
-
-    pub(super) async fn read_log(&mut self, mut progress: Progress) -> Result<()> {
-        let action = Action::Log {
-            after: progress.read,
-            only_state: !progress.has_state,
-        };
-        let response = self.call(action).await?;
-        if response.summary.last < progress.read {
-            // The holder has come back from a copy, or has begun again.
-            progress.read = 0;
-            progress.has_state = false;
-        } else {
-            progress.read = response.next;
-            progress.has_state |= response.next >= response.summary.last;
-        }
-        self.commit(response, |ledger| self.save(ledger, progress))
-    }
-
-    /// Fetches the next page of the history. Returns false if that is not this holder's part.
-    pub(super) async fn read_history(
-        &mut self,
-        row: &CommunityRow,
-        backfill: Backfill,
-    ) -> Result<bool> {
-        let now = self.node.now();
-        let peer = self.holder.address.peer.clone();
-        let other = backfill
-            .source
-            .filter(|(other, at)| *other != peer && at.abs_diff(now) < BACKFILL_TIMEOUT);
-        if other.is_some() {
-            self.wake_at(now + BACKFILL_TIMEOUT);
-        }
-        if other.is_some() || row.bytes > MAX_BYTES / 2 {
-            return Ok(false);
-        }
-        let response = self
-            .call(Action::History {
-                before: backfill.before,
-            })
-            .await?;
-        let last = response
-            .entries
-            .last()
-            .and_then(|one| Entry::of_stored(&one.0).ok());
-        let before = last.map(|one| (one.date, one.id.0));
-        // A holder that does not move on has nothing more.
-        let next = before
-            .filter(|new| backfill.before.is_none_or(|old| *new < old))
-            .map(|_| Backfill {
-                before,
-                source: Some((peer, now)),
-            });
-        self.commit(response, |ledger| {
-            let advance = |one: &mut Membership| one.backfill = one.backfill.take().and(next);
-            Membership::update(ledger.writer.private(), self.id, advance)
-        })?;
-        Ok(true)
     }
 }

@@ -93,7 +93,14 @@ impl Exchange<'_> {
             denial = None;
         }
         let membership = Membership::load(self.node.home().store().read()?.private()?, self.id)?;
+        // Until the holder has this membership's key, it speaks of an earlier request.
+        let is_stale = is_pending
+            && (!self.remote.has_introduced
+                || membership
+                    .as_ref()
+                    .is_some_and(|known| known.joining.is_some()));
         if response.access == Access::NotFound
+            || is_stale
             || membership.is_none_or(|one| one.awaits_approval == is_pending && denial.is_none())
         {
             return Ok(());

@@ -4,10 +4,11 @@ use std::time::{Duration, Instant};
 
 use ourspace_e2ee::{community::message_item, file::encrypted_size};
 use ourspace_protocol::{
+    backoff::Backoff,
     dag::Cid,
     host::{
         Blob,
-        community::{Action, FILE_BYTES, Rejection},
+        community::{Action, FILE_BYTES, Rejection, Response},
     },
 };
 use ourspace_store::{CommunityRow, FileState, StoredMessage};
@@ -21,6 +22,9 @@ use crate::communities::{progress::HolderState, serve::read_file, transfers::Tra
 /// How long a transfer may hold up the messages of its holder.
 const TURN: Duration = Duration::from_millis(300);
 
+/// The wait before a file that has exceeded the user's quota is offered again.
+const QUOTA_DELAY: Backoff = Backoff::new(Duration::from_secs(10), Duration::from_mins(10));
+
 /// The CID and the size of a message's ciphertext.
 fn file_of(message: &StoredMessage) -> Option<(Cid, u64)> {
     let file = message.body.file()?;
@@ -30,6 +34,14 @@ fn file_of(message: &StoredMessage) -> Option<(Cid, u64)> {
 impl Exchange<'_> {
     /// Goes on with one upload and one download. Returns the smaller files that the user wants.
     pub(super) async fn transfer_large_files(&mut self, row: &CommunityRow) -> Result<Vec<Cid>> {
+        let transfers = &mut self.remote.transfers;
+        if let Some(retry) = &mut transfers.over_quota
+            && retry.is_due(QUOTA_DELAY, self.node.now(), self.wake)
+        {
+            retry.finish(false);
+            transfers.absent.clear();
+        }
+        let has_pending;
         let (upload, download, small) = {
             let reader = self.node.home().store().read()?;
             let private = reader.private()?;
@@ -60,6 +72,7 @@ impl Exchange<'_> {
             let is_possible = |message: &StoredMessage| {
                 file_of(message).is_some_and(|(cid, _)| !absent.contains(&cid))
             };
+            has_pending = !pending.is_empty();
             // The mirror needs the message's entry first.
             pending.retain(|one| one.status != ourspace_store::Delivery::Waiting);
             (
@@ -68,6 +81,9 @@ impl Exchange<'_> {
                 small,
             )
         };
+        if !has_pending {
+            self.remote.transfers.over_quota = None;
+        }
         if let Some(message) = upload {
             self.upload_large(row, &message).await?;
         }
@@ -86,7 +102,6 @@ impl Exchange<'_> {
         let started = Instant::now();
         // An empty part asks how far the holder has come.
         let mut next = Some((0, Vec::new()));
-        let mut rejection = None;
         *self.wake = Some(0);
         while let Some((offset, bytes)) = next.take() {
             let is_probe = bytes.is_empty();
@@ -97,7 +112,10 @@ impl Exchange<'_> {
                     bytes: Blob(bytes),
                 })
                 .await?;
-            rejection = response.rejection;
+            let rejection = response.rejection;
+            if is_probe {
+                self.note_quota(rejection == Some(Rejection::Full))?;
+            }
             if rejection.is_none() && response.next >= size {
                 return Ok(store.write(|writer| {
                     writer
@@ -112,15 +130,26 @@ impl Exchange<'_> {
             }
         }
         self.remote.transfers.absent.insert(cid);
-        Ok(store.write(|writer| {
-            HolderState::update(writer.private(), &self.holder.address.peer, |one| {
-                if let Some(progress) = one.progress.get_mut(&self.id) {
-                    progress.rejection = rejection
-                        .filter(|why| *why == Rejection::Full)
-                        .or(progress.rejection);
-                }
-            })
-        })?)
+        Ok(())
+    }
+
+    /// Notes whether a large file has exceeded the user's quota, which the operator may raise.
+    fn note_quota(&mut self, is_exceeded: bool) -> Result<()> {
+        let retry = &mut self.remote.transfers.over_quota;
+        if is_exceeded {
+            retry.get_or_insert_default();
+        }
+        let store = self.node.home().store();
+        let peer = &self.holder.address.peer;
+        let mut known = HolderState::load(store.read()?.private()?, peer)?;
+        if let Some(progress) = known.progress.get_mut(&self.id)
+            && std::mem::replace(&mut progress.is_over_quota, is_exceeded) != is_exceeded
+        {
+            let progress = *progress;
+            self.commit(Response::default(), |ledger| self.save(ledger, progress))?;
+            self.node.communities().changed();
+        }
+        Ok(())
     }
 
     async fn download_large(&mut self, message: &StoredMessage) -> Result<()> {

@@ -6,6 +6,7 @@
 //! exchange   the exchange of one community's entries in it
 //! hear       asks all of them before something is encrypted, or someone is shut out
 //! join       how a newcomer gets in
+//! read       how a log and its history are fetched
 //! compare    the repair of differences
 //! files      the exchange of files
 //! large_files  the same for those that only their senders' holders have
@@ -22,6 +23,7 @@ mod join;
 mod large_files;
 pub(crate) mod peers;
 pub(crate) mod push;
+mod read;
 mod retry;
 mod serve;
 pub(crate) mod sync;

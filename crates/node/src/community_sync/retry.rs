@@ -50,4 +50,6 @@ pub(super) struct Transfers {
     /// The files that the holder did not have when it had stored this many.
     pub(super) absent: BTreeSet<Cid>,
     pub(super) files: u64,
+    /// The next attempt, after a large file has not fit in the user's quota.
+    pub(super) over_quota: Option<Retry>,
 }

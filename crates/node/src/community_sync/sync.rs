@@ -12,12 +12,15 @@ use ourspace_protocol::{
     time::Millis,
 };
 
+use ourspace_store::Writer;
+
 use super::{
     exchange::{Exchange, Remote, Result},
     peers::Holder,
 };
 use crate::{
     communities::{
+        editor::Editor,
         membership::Membership,
         progress::{HolderState, Progress},
     },
@@ -117,6 +120,28 @@ impl Communities<'_> {
                 _ if exchange.remote.access == Access::NotFound => self.note_dropped(holder, id)?,
                 Err(_) if exchange.remote.access != Access::Granted => {}
                 result => result?,
+            }
+        }
+        let refused = remotes
+            .iter()
+            .filter(|(_, remote)| remote.access == Access::Refused);
+        refused
+            .map(|(id, _)| *id)
+            .try_for_each(|id| self.end_if_banned(id))
+    }
+
+    /// Ends a chat that a holder has refused, if the user is banned from its community.
+    fn end_if_banned(self, id: GroupId) -> Result<()> {
+        let membership = Membership::load(self.0.home().store().read()?.private()?, id)?;
+        if membership.is_some_and(|membership| membership.shared.parent.is_some()) {
+            let identity = Identity::load(self.0.home())?;
+            let end = |writer: &Writer<'_>| {
+                Editor::open(writer, &identity, id, self.0.now())?.end_with_parent()
+            };
+            match self.0.home().write(end) {
+                Ok(true) => self.changed(),
+                Ok(false) => {}
+                Err(error) => tracing::debug!(%error, "could not end a chat"),
             }
         }
         Ok(())

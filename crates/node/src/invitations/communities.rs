@@ -1,6 +1,10 @@
 //! The links of communities and groups (spec 19.8). A holder of the log counts their uses.
 
-use ourspace_e2ee::{community::Body, group::GroupId, invitation::Invitation};
+use ourspace_e2ee::{
+    community::Body,
+    group::{GroupId, LinkTerms},
+    invitation::{Invitation, Ticket},
+};
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
     account::Account,
@@ -9,6 +13,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::{Private, Selection};
+use ourspace_wallet::SecretKey;
 
 use super::{InvitationError, InvitationState, LinkOptions, Progress, Result, guest_code};
 use crate::{
@@ -19,6 +24,7 @@ use crate::{
         ledger::Ledger,
         membership::{self, Membership, id_of},
         progress::HolderState,
+        view,
     },
     handle::{Invitations, offload::offload},
     home::held::Scope,
@@ -70,6 +76,20 @@ impl Invitations<'_> {
         })
     }
 
+    /// The user's membership that waits for an answer, if they have asked with another link than this.
+    pub(super) fn other_request(self, id: GroupId, ticket: Ticket) -> Result<Option<Membership>> {
+        let link =
+            SecretKey::from_bytes(&ticket.link_key().0).map_err(|_| InvitationError::Damaged)?;
+        let known = Membership::load(self.0.home().store().read()?.private()?, id)?;
+        Ok(known.filter(|known| {
+            (known.awaits_approval || known.joining.is_some() && known.denial.is_none())
+                && known
+                    .shared
+                    .pass
+                    .is_some_and(|pass| pass.link != link.address())
+        }))
+    }
+
     /// Stores a membership that a holder has yet to accept.
     pub(super) fn accept_community(self, invitation: &Invitation, text: &str) -> Result<()> {
         let (id, name) = invitation.group.as_ref().ok_or(InvitationError::Damaged)?;
@@ -99,6 +119,8 @@ impl Invitations<'_> {
                 false => Membership::of_group(*id, name, now),
             });
             new.shared.is_private |= invitation.is_private;
+            // A moderator's answer to the earlier request must not end this membership.
+            new.shared.salt.take_if(|_| new.awaits_approval);
             new.counter = counter;
             new.set_addresses(addresses.collect());
             use_link(&mut new, self.0.account(), invitation.ticket, &mut rng, now)
@@ -139,6 +161,7 @@ impl Invitations<'_> {
         let id = invitation.group.as_ref().ok_or(InvitationError::Damaged)?.0;
         let is_new = self.community(Some(id.peer()))?.is_none();
         let earlier = Group::load(self.0.home().store().read()?.private()?, id.peer())?;
+        let request = self.other_request(id, invitation.ticket)?;
         self.accept_community(invitation, text)?;
         let update = |change: &dyn Fn(&mut Membership)| {
             self.write(|_, writer| Ok(Membership::update(writer.private(), id, change)?))
@@ -164,7 +187,7 @@ impl Invitations<'_> {
             self.ask_maker(invitation)?;
         }
         if let Some(denial) = self.community_state(id)?.refusal {
-            if is_new {
+            if is_new || request.is_some() {
                 self.write(|_, writer| {
                     match &earlier {
                         Some(group) => {
@@ -172,7 +195,11 @@ impl Invitations<'_> {
                         }
                         None => Group::forget(writer.private(), id)?,
                     }
-                    Ok(membership::forget(writer, id)?)
+                    match &request {
+                        Some(request) => writer.private().put_document(request)?,
+                        None => membership::forget(writer, id)?,
+                    }
+                    Ok(())
                 })?;
             }
             return Err(denial.into());
@@ -205,13 +232,17 @@ impl Invitations<'_> {
             return Ok(None);
         };
         let key = link.terms.key;
-        let requests = private.community_entries(&row, &Selection::Requests, usize::MAX)?;
-        let requests = requests
+        let requests = view::requests(private, &row, &state)?
             .into_iter()
-            .map(|one| one.entry)
             .filter(|one| one.content.pass.is_some_and(|pass| pass.link == key));
+        // In the state, a converted link has only the uses that were left.
+        let left = state
+            .links
+            .get(&key)
+            .map_or(link.terms.limit(), LinkTerms::limit);
         Ok(Some(CommunityLink {
-            used: ledger::uses(private, &row, &state, key)?,
+            used: ledger::uses(private, &row, &state, key)?
+                + link.terms.limit().saturating_sub(left) as usize,
             approve: state.links.get(&key).is_some_and(|terms| terms.approve),
             requests: requests
                 .map(|one| (one.author, one.date.min(self.0.now()), one.content.name))

@@ -329,7 +329,10 @@ impl Invitations<'_> {
     fn progress(self, invitation: &Invitation) -> Result<Progress> {
         use InvitationState::{Accepted, Open, Used, Waiting};
         if let Some((id, _)) = &invitation.group {
-            return self.community_state(*id);
+            return match self.other_request(*id, invitation.ticket)? {
+                Some(_) => Ok(Progress::of(Open)),
+                None => self.community_state(*id),
+            };
         }
         let inviter = invitation.link.account;
         let ticket = invitation.ticket;

@@ -155,9 +155,6 @@ fn encrypt<'h>(
 ) -> Result<Staged<'h>, MessageError> {
     let mut stage = home.store().stage()?;
     let (secret, size) = attach::encrypt(&mut stage, &mut input)?;
-    if size > SMALL_FILE && (ourspace_platform::IN_BROWSER || home.is_tor_only()?) {
-        return Err(MessageError::FileNeedsTox);
-    }
     Ok(Staged {
         stage,
         body: stored(size, secret),

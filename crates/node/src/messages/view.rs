@@ -55,8 +55,10 @@ pub struct MessageView {
     pub call: Option<CallRecord>,
     /// Why it is still on this device, if that is known: `moved` (the recipient's account), `expired`
     /// (all of their devices), `outdated` (they have to upgrade), or `paused` (this device cannot publish).
+    /// In a group: `mirror_outdated`, `full` (a mirror), `quota` (yours is too small for its file), `rate` (you have
+    /// written too much this hour), or `removed` (your membership ended first, so it will never be sent).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("enum" = ["moved", "expired", "outdated", "paused"]))]
+    #[schemars(extend("enum" = ["moved", "expired", "outdated", "paused", "mirror_outdated", "full", "quota", "rate", "removed"]))]
     pub waiting: Option<&'static str>,
     /// Its reply, reactions and timer.
     #[serde(flatten)]
@@ -73,20 +75,6 @@ pub struct FileView {
     pub state: Download,
     /// The bytes so far, while it is sent or received over Tox.
     pub transferred: Option<u64>,
-}
-
-impl FileView {
-    /// Whether only a device that has it can send it. A smaller one is in the sender's feed.
-    #[must_use]
-    pub fn is_large(&self) -> bool {
-        self.size > SMALL_FILE
-    }
-
-    /// Whether it travels only over Tox, which the browser app lacks.
-    #[must_use]
-    pub fn needs_computer(&self) -> bool {
-        ourspace_platform::IN_BROWSER && self.is_large()
-    }
 }
 
 /// The state of a file on this device.
@@ -110,6 +98,13 @@ impl std::fmt::Debug for MessageView {
 }
 
 impl MessageView {
+    /// Whether it has a file that only a device can send, over Tox. A smaller one is in the sender's feed, and a group's at its holders.
+    #[must_use]
+    pub fn needs_tox(&self) -> bool {
+        self.file.is_some_and(|file| file.size > SMALL_FILE)
+            && !matches!(self.contact, Peer::Group(_))
+    }
+
     pub(crate) fn new(
         private: Private<'_>,
         own: Account,

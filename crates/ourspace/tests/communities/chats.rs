@@ -11,7 +11,7 @@ use super::{
 use crate::{
     chain::{list, text},
     invitations::links::{member_of, person, texts},
-    messages::chats::{chat, refuses},
+    messages::chats::{chat, refuses, restore},
     mirrors::hosting::mirror,
     nodes::{Node, until},
     served::Guest,
@@ -165,6 +165,57 @@ fn an_open_chat_is_joined_by_choice_and_one_by_invitation_is_closed_to_moderator
         community(&cy, &["show", club])["child_chats"][0]["joined"],
         json!(true)
     );
+}
+
+#[test]
+fn a_moderator_unlists_a_chat_and_an_unban_brings_back_the_others() {
+    let mirror = mirror();
+    let ada = member_of(&mirror, "Ada");
+    let club = &private::found(&ada);
+    let [main, concert] =
+        &["Main", "Concert"].map(|name| create(&ada, name, &["--community", club]));
+    let mut bea = person("Bea");
+    join(&bea, &link(&ada, club));
+    have_members(&[&ada, &bea], concert);
+    have_members(&[&ada, &bea], main);
+    assert_eq!(
+        view(&bea, main)["community_name"],
+        community(&bea, &["show", club])["name"]
+    );
+    let unlist = |name| ["community", "edit", club, "--remove-chat", name];
+    refuses(&ada.shell, &unlist("Tour"), "does not list that chat");
+    ada.shell.run(&unlist("concert")).ok();
+    says(&bea, concert, "Still here", &[&ada]);
+
+    bea.stop();
+    community(&ada, &["ban", club, &bea.account]);
+    ada.shell.run(&["host", "wait"]).ok();
+    send(&bea, main, "Too late");
+    bea.start();
+    until("the removal", || view(&bea, main)["state"] == "removed");
+    let lines = bea.shell.run(&["message", "list", "Main"]).out;
+    assert!(lines.contains("(not sent: "), "{lines}");
+
+    community(&ada, &["unban", club, &bea.account]);
+    have_members(&[&ada, &bea], main);
+    says(&ada, main, "Welcome back", &[&bea]);
+    assert_eq!(offered(&bea, club), ["Main"]);
+}
+
+#[test]
+fn a_restored_device_passes_on_a_chats_history() {
+    let mirror = mirror();
+    let mut ada = member_of(&mirror, "Ada");
+    let club = &private::found(&ada);
+    let main = &create(&ada, "Main", &["--community", club]);
+    let poster = link(&ada, club);
+    send(&ada, main, "Before");
+    crate::mirrors::hosting::close_laptop(&mut ada);
+    let ada = crate::owner::beside(restore(&ada), &mirror);
+    let bea = person("Bea");
+    join(&bea, &poster);
+    have_members(&[&ada, &bea], main);
+    until("the history", || texts(&bea, main).contains("Before"));
 }
 
 #[test]

@@ -143,7 +143,11 @@ fn a_banned_member_reads_nothing_new_and_an_old_link_then_needs_approval() {
     ada.shell.run(&["invite", "approve", &dee.account]).ok();
     ada.shell.run(&["invite", "decline", &eve.account]).ok();
     reaches(&eve, id, "refusal", &json!("declined"));
+    // A request with the old link does not keep a new one from admitting her.
+    assert_eq!(open(&fay, "accept", old)["awaits_approval"], true);
+    reaches(&ada, id, "requests", &json!(1));
     join(&fay, &link(&ada, id));
+    reaches(&ada, id, "requests", &json!(0));
     show(&[&dee, &fay], id, &all);
     post(&dee, id, "Approved");
     let all = [&all[..], &["Approved"]].concat();

@@ -51,6 +51,7 @@ fn a_successor_keeps_memberships_and_rank_and_the_old_key_loses_them() {
         .shell
         .run(&["host", "add", &code(&mirror.shell)])
         .ok();
+    stolen.shell.run(&["profile", "--name", "Ada"]).ok();
     let bea = person("Bea");
     let all = [private::found(&stolen), public::found(&stolen)];
     for id in &all {
@@ -78,8 +79,24 @@ fn a_successor_keeps_memberships_and_rank_and_the_old_key_loses_them() {
             .shell
             .run(&["community", "ban", id, &bea.account])
             .refused(1);
+        reaches(&ada, id, "banned", &json!([]));
+        chats::refuses(
+            &ada.shell,
+            &["community", "unban", id, &stolen.account],
+            "has moved",
+        );
     }
     chats::agree(&[&ada, &bea]);
+    let lines = bea.shell.run(&["message", "events", group]).out;
+    assert!(
+        lines.contains("moved to a new account") && !lines.contains("was removed"),
+        "{lines}"
+    );
+    let members = chats::group(&bea)["members"].clone();
+    let successor = list(&members)
+        .iter()
+        .find(|member| member["account"] == ada.account);
+    assert_eq!(successor.unwrap()["display_name"], "Ada");
     assert_eq!(chats::group(&bea)["owner"], ada.account);
     send(&ada, group, "It's me again");
     until("the message", || {

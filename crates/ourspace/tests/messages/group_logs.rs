@@ -119,7 +119,18 @@ fn a_large_file_goes_through_its_senders_mirror_while_she_is_off() {
     let id = &links::choir(&ada);
     by_link(&ada, id, &[&bea]);
     let bytes = noise(26_000_000);
+    let set_quota = |size| {
+        mirror
+            .shell
+            .run(&["host", "quota", &ada.account, size])
+            .ok();
+    };
+    set_quota("5MB");
     send_file(&ada, id, "large.bin", &bytes);
+    until("the refusal", || last(&ada, id)["waiting"] == "quota");
+    assert_eq!(last(&ada, id)["status"], "waiting");
+    set_quota("1GB");
+    until("the upload", || last(&ada, id)["status"] != "waiting");
 
     show(&[&bea], id, &["large.bin"]);
     crate::mirrors::hosting::close_laptop(&mut ada);

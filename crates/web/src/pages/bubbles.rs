@@ -1,7 +1,10 @@
 //! Messages as a conversation shows them: albums, links, mentions and authors.
 
-use ourspace_node::messages::{ChatView, Download, MessageView};
-use ourspace_protocol::{account::Account, feed::model::Target, web_links};
+use ourspace_node::{
+    api::ConversationEvent,
+    messages::{ChatView, Download, MessageView},
+};
+use ourspace_protocol::{account::Account, feed::model::Target, time::rfc3339, web_links};
 
 use super::error::PageError;
 use crate::{
@@ -134,14 +137,17 @@ pub(super) fn bubbles(
     view: &View<'_>,
     messages: &[MessageView],
     is_group: bool,
+    events: &[ConversationEvent],
 ) -> Result<Vec<Bubble>, PageError> {
+    let breaks = Vec::from_iter(events.iter().map(|event| rfc3339(event.date)));
     let mut all: Vec<Bubble> = Vec::new();
     for (message, earlier) in messages.chunk_by(continues).filter_map(<[_]>::split_last) {
         let starts_run = is_group
             && !message.extras.outgoing
-            && all
-                .last()
-                .is_none_or(|last| last.message.from != message.from);
+            && all.last().is_none_or(|last| {
+                let is_between = |date: &String| last.message.date < *date && *date <= message.date;
+                last.message.from != message.from || breaks.iter().any(is_between)
+            });
         let author = match message.from.account().filter(|_| starts_run) {
             Some(account) => Some((view.person(account)?, account.0[19] % COLORS)),
             None => None,

@@ -11,7 +11,7 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
-    api::{MessageChange, Occurrence, settings::TOX_EXPLAINED},
+    api::{ConversationEvent, MessageChange, Occurrence, settings::TOX_EXPLAINED},
     messages::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
@@ -67,24 +67,19 @@ struct Line {
 
 fn lines(
     view: &View<'_>,
-    row: &Row,
+    events: &[ConversationEvent],
     bubbles: &[Bubble],
-    has_older: bool,
 ) -> Result<Vec<Line>, PageError> {
-    let first = bubbles.first().filter(|_| has_older);
-    let since = first.and_then(|one| parse_rfc3339(&one.first().date));
     let words = view.words;
     let mut all = Vec::new();
-    for event in view
-        .snapshot
-        .conversation_events(row.contact.id, since.unwrap_or(0))?
-    {
+    for event in events {
         let name = view.person(event.account)?.name;
         let text = match event.change {
             Occurrence::Invited => words.x("chat-line-added", &name),
             Occurrence::Joined => words.x("chat-line-joined", &name),
             Occurrence::Left => words.x("chat-line-left", &name),
             Occurrence::Removed => words.x("chat-line-removed", &name),
+            Occurrence::Moved => words.x("chat-line-moved", &name),
             Occurrence::Deleted => words.x("chat-line-deleted", &name),
             Occurrence::Timer(0) => words.x("chat-line-timer-off", &name),
             Occurrence::Timer(seconds) => {
@@ -183,6 +178,11 @@ impl Conversation {
             Some("moved") => "message-waiting-moved",
             Some("expired") => "message-waiting-expired",
             Some("outdated") => "message-waiting-outdated",
+            Some("mirror_outdated") => "message-waiting-mirror",
+            Some("full") => "message-waiting-full",
+            Some("quota") => "message-waiting-quota",
+            Some("rate") => "message-waiting-rate",
+            Some("removed") => "message-not-sent",
             Some(_) => "message-waiting-paused",
             None => "message-waiting",
         })
@@ -251,7 +251,10 @@ fn conversation(
     let row = Row::new(&view, contact)?;
     let messages = snapshot.messages(peer, before, PAGE, &status)?;
     let has_older = messages.len() == PAGE;
-    let bubbles = bubbles(&view, &messages, is_group)?;
+    let first = messages.first().filter(|_| has_older);
+    let since = first.and_then(|message| parse_rfc3339(&message.date));
+    let events = snapshot.conversation_events(peer, since.unwrap_or(0))?;
+    let bubbles = bubbles(&view, &messages, is_group, &events)?;
     // Only an admin can list a group's links.
     let links = is_group.then(|| node.invitations().list(Some(peer)).ok());
     html(&Conversation {
@@ -261,7 +264,7 @@ fn conversation(
             .flatten()
             .map(|link| link.requests.len())
             .sum(),
-        lines: lines(&view, &row, &bubbles, has_older)?,
+        lines: lines(&view, &events, &bubbles)?,
         has_older,
         inbox: match request.visits {
             true => Inbox::new(&view, &status, Some(peer), false)?,

@@ -176,8 +176,13 @@ fn new_group(request: &PageRequest, Query(within): Query<Within>) -> PageResult 
         .into_iter()
         .map(|account| view.person(account))
         .collect::<Result<_, _>>()?;
+    let title = if community.is_some() {
+        "community-chat-new"
+    } else {
+        "chat-new"
+    };
     html(&NewGroup {
-        shell: request.shell(&view, "messages", request.words.t("chat-new"))?,
+        shell: request.shell(&view, "messages", request.words.t(title))?,
         contacts,
         community,
     })

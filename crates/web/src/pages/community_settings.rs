@@ -212,6 +212,7 @@ struct Changed {
     /// The chat to list, or without a link to stop listing.
     chat: Option<String>,
     link: Option<String>,
+    unlist: Option<Peer>,
     no_picture: Option<bool>,
 }
 
@@ -244,6 +245,7 @@ fn apply(request: &PageRequest, id: Peer, form: Changed) -> PageResult {
         rules: form.rules,
         posting: form.posting,
         chats,
+        unlist_chat: form.unlist,
     };
     let sent = communities.change(id, change)?;
     Ok(go(&next_page(sent, |_| settings_path(id))))

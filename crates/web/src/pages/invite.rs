@@ -110,6 +110,11 @@ impl Page {
         self.links.iter().find(|link| link.id == *id)
     }
 
+    /// Whether the link on show is to a group, and admits nobody at once.
+    fn needs_approval(&self) -> bool {
+        self.group.is_some() && self.shown_link().is_some_and(|link| link.approve)
+    }
+
     /// The free places on the mirror, if the link can admit more people than that.
     fn shortage(&self, link: &OpenLink) -> Option<u32> {
         let wanted = link.uses.unwrap_or(super::chat_settings::USUAL_NEWCOMERS);

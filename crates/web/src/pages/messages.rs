@@ -124,12 +124,17 @@ impl Row {
                 )
             }
         };
+        let community = contact
+            .details
+            .chat
+            .as_ref()
+            .and_then(|chat| chat.community_name.clone());
         let name = Some(contact.display_name.clone()).filter(|name| !name.is_empty());
         Ok(Self {
             name: name.unwrap_or(fallback),
             label: match contact.account {
                 Some(account) => view.person(account)?.label().to_owned(),
-                None => String::new(),
+                None => community.unwrap_or_default(),
             },
             age: contact
                 .last
@@ -144,7 +149,10 @@ impl Row {
     /// Whether the last message is the user's, and has not left this device.
     pub(super) fn is_waiting(&self) -> bool {
         self.contact.last.as_ref().is_some_and(|last| {
-            last.extras.outgoing && last.call.is_none() && last.status == Delivery::Waiting
+            last.extras.outgoing
+                && last.call.is_none()
+                && last.status == Delivery::Waiting
+                && last.waiting != Some("removed")
         })
     }
 
@@ -153,6 +161,13 @@ impl Row {
         let is_request = self.contact.state == ContactState::Incoming;
         if details.chat.is_some() && is_request {
             return words.t("chat-invitation");
+        }
+        if details
+            .chat
+            .as_ref()
+            .is_some_and(|chat| chat.awaits_approval)
+        {
+            return words.t("invitation-approval");
         }
         if !details.draft.is_empty() {
             return words.x(

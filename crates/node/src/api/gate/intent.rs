@@ -14,6 +14,7 @@ use crate::{
     },
     handle::{Gate, offload::offload},
     home::held::Scope,
+    messages::ChatChange,
     publishing::{
         clearance::{Clearance, Heard},
         compose::Relation,
@@ -38,6 +39,23 @@ pub enum Intent {
     Revoke(Account),
     /// Send something that waits.
     Send(ItemId),
+}
+
+impl ChatChange {
+    /// What to ask a group's holders before this change, if anything.
+    #[must_use]
+    pub fn intent(&self, group: Peer) -> Option<Intent> {
+        let decision = match *self {
+            Self::Leave => return Some(Intent::Leave(group)),
+            Self::Remove(account) => Decision::Ban {
+                account,
+                erase: false,
+            },
+            Self::Admin(account, false) => Decision::Dismiss(account),
+            _ => return None,
+        };
+        Some(Intent::Decide(group, decision))
+    }
 }
 
 impl Gate<'_> {

@@ -67,6 +67,7 @@ pub(crate) fn new_parent(
                 .into_iter()
                 .filter_map(|(id, listing)| listing.map(|_| id)),
         );
+        offered.retain(|id| !state.unlisted.contains(id));
         if !state.is_moderator(own) {
             return refuse(ChatError::NotModerator);
         } else if offered.len() >= MAX_CHATS {
@@ -195,7 +196,10 @@ impl Editor<'_, '_> {
             return Ok(());
         }
         for (id, listing) in listings(self.ledger.writer.private(), self.own, self.id)? {
-            if self.state()?.listed.get(&id) != listing.as_ref() {
+            let state = self.state()?;
+            // A rename that crossed a moderator's unlisting must not keep the chat listed.
+            let listing = listing.filter(|_| !state.unlisted.contains(&id));
+            if state.listed.get(&id) != listing.as_ref() {
                 let (name, everyone) = listing
                     .map(|listing| (listing.name, listing.everyone))
                     .unwrap_or_default();
@@ -205,13 +209,31 @@ impl Editor<'_, '_> {
         Ok(())
     }
 
+    /// In a community: ends a chat's listing for good. Its members keep the chat.
+    pub(crate) fn unlist_chat(&mut self, id: GroupId) -> Result<()> {
+        let state = self.state()?;
+        match state.listed.contains_key(&id) {
+            true => self.decide(Body::Chat {
+                id,
+                name: String::new(),
+                everyone: false,
+            }),
+            false if state.unlisted.contains(&id) => Ok(()),
+            false => Err(CommunityError::NotListed),
+        }
+    }
+
     /// In a chat: ends the membership of a user who is banned from its community. Returns whether it has.
     pub(crate) fn end_with_parent(&mut self) -> Result<bool> {
         let writer = self.ledger.writer;
         let parent = self.membership()?.shared.parent;
         let parent = parent.map_or(Ok(None), |id| parents::load(writer.private(), id))?;
-        let is_banned = parent.is_some_and(|(_, state)| state.bans.contains_key(&self.own));
-        if is_banned {
+        let banning = parent.filter(|(_, state)| state.bans.contains_key(&self.own));
+        if let Some((row, _)) = &banning {
+            // After an unban, the user is put in the chats for everyone again.
+            Membership::update(writer.private(), row.id, |membership| {
+                membership.shared.entered.clear()
+            })?;
             membership::end(
                 writer,
                 self.own,
@@ -220,7 +242,7 @@ impl Editor<'_, '_> {
                 self.ledger.now,
             )?;
         }
-        Ok(is_banned)
+        Ok(banning.is_some())
     }
 
     /// In a chat: fails unless an account can be a member of its community. A public one does not list them all.

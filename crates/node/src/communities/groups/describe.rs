@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    community::{Body, CONVERTED, Community, Entry},
+    community::{Body, CONVERTED, Community, Entry, INHERITED},
 };
 use ourspace_protocol::{account::Account, host::Blob, time::Millis};
 use ourspace_store::{EntryKind, Selection, StoreError};
@@ -150,6 +150,7 @@ impl Ledger<'_, '_> {
                 added.map(|(_, invitation)| (invitation.date, *account, Occurrence::Invited)),
             );
             let is_new = old.is_none_or(|old| !old.has_joined)
+                && seat.salt != Some(INHERITED)
                 && (*account != state.founder || added.is_some() || old.is_some());
             events.extend(
                 seat.joined
@@ -217,9 +218,10 @@ impl Ledger<'_, '_> {
                     Body::Leave {} if is_gone(&entry.author) => {
                         (Some(entry.author), entry.author, Occurrence::Left)
                     }
-                    Body::Ban { account, .. }
-                    | Body::Retire { account, .. }
-                    | Body::Expel { account, .. }
+                    Body::Retire { account, .. } if is_gone(&account) => {
+                        (Some(account), account, Occurrence::Moved)
+                    }
+                    Body::Ban { account, .. } | Body::Expel { account, .. }
                         if is_gone(&account) =>
                     {
                         (Some(account), account, Occurrence::Removed)
@@ -229,10 +231,24 @@ impl Ledger<'_, '_> {
                     }
                     _ => continue,
                 };
-                latest.insert(subject, (entry.date, account, change));
+                let date = self.date_of_cause(state, &entry)?.unwrap_or(entry.date);
+                latest.insert(subject, (date, account, change));
             }
         }
         Ok(latest.into_values().collect())
+    }
+
+    /// For an `expel`: when the member left the community or was banned there. The `expel` itself follows the next message.
+    fn date_of_cause(&self, state: &Community, entry: &Entry) -> Result<Option<Millis>> {
+        let private = self.writer.private();
+        let (Body::Expel { cause, .. }, Some(parent)) = (&entry.content.body, state.parent) else {
+            return Ok(None);
+        };
+        let select = |row| private.community_entries(&row, &Selection::Id(cause.0), 1);
+        let found = private
+            .community(parent.id)?
+            .map_or(Ok(Vec::new()), select)?;
+        Ok(found.first().map(|stored| stored.entry.date))
     }
 
     /// The admin whose handover from the previous owner has lost to the owner's.

@@ -1,7 +1,7 @@
 //! Encrypts the user's queued messages, and shows those in a group's log (spec 16.6).
 
 use ourspace_e2ee::{
-    community::{Body, ChatMessage, Entry, message_item},
+    community::{Body, CONVERTED, ChatMessage, Entry, message_item},
     details::Event,
     group::GroupId,
 };
@@ -67,7 +67,17 @@ impl Editor<'_, '_> {
             return Err(CommunityError::NoHistory);
         }
         self.publish_key()?;
-        for (message, later) in unsealed(private, self.own, self.id)?.into_iter().zip(0..) {
+        let all = unsealed(private, self.own, self.id)?;
+        // What was written before the conversion is not for those who have joined since.
+        let membership = self.membership()?;
+        let since = (membership.shared.salt == Some(CONVERTED)).then_some(membership.since);
+        let is_old = |message: &StoredMessage| Some(message.date) < since;
+        let old_key = match all.iter().any(is_old) {
+            true => self.key_for_converted()?,
+            false => None,
+        };
+        for (message, later) in all.into_iter().zip(0..) {
+            self.second_key = old_key.filter(|_| is_old(&message));
             let Some(mut plaintext) = delivery::plaintext(private, &message)? else {
                 private.unqueue_message(message.peer, message.number)?;
                 continue;
@@ -83,6 +93,7 @@ impl Editor<'_, '_> {
                 result => result?,
             }
         }
+        self.second_key = None;
         Ok(self.ledger.mark_sent()?)
     }
 

@@ -77,7 +77,7 @@ impl Ledger<'_, '_> {
         })
     }
 
-    /// The same in a group, where only the keys of the settings go into the membership.
+    /// The same in a group, where only the keys that newcomers get go into the membership.
     fn unlock_group(&mut self) -> Result<()> {
         let private = self.writer.private();
         let graph = self.state.as_ref().and_then(|state| state.keys.as_ref());
@@ -97,21 +97,21 @@ impl Ledger<'_, '_> {
             serial: None,
         });
         let openers = Vec::from_iter(secrets.openers().chain(link));
+        let old = BTreeSet::from_iter(secrets.keyring.ids());
+        secrets.keyring.add_lasting(graph, &membership.keys.keyring);
         secrets
             .keyring
-            .add_settings(graph, &membership.keys.keyring);
-        let new = secrets
-            .keyring
             .learn(graph, &group_psk(self.row.id), &openers);
+        let new = Vec::from_iter(secrets.keyring.ids().filter(|id| !old.contains(id)));
         if new.is_empty() {
             return Ok(());
         }
         private.put_document(secrets)?;
-        let mut settings = membership.keys.keyring.clone();
-        settings.add_settings(graph, &secrets.keyring);
+        let mut lasting = membership.keys.keyring.clone();
+        lasting.add_lasting(graph, &secrets.keyring);
         let locked_after = membership.keys.locked_after;
-        if settings != membership.keys.keyring {
-            self.change_membership(|one| one.keys.keyring = settings)?;
+        if lasting != membership.keys.keyring {
+            self.change_membership(|one| one.keys.keyring = lasting)?;
             self.state = state(private, &self.row)?;
             self.describe()?;
         }

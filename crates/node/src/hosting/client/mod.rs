@@ -20,7 +20,7 @@ use ourspace_protocol::{
     link::Address,
     time::Millis,
 };
-use ourspace_store::{Reader, StoreError, Writer};
+use ourspace_store::{Private, Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use self::{
@@ -78,6 +78,14 @@ pub(crate) struct Host {
 
 pub(crate) fn hosts(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
     reader.settings_under(HOSTS)
+}
+
+/// Whether one of the user's mirrors is too old.
+pub(crate) fn has_outdated(private: Private<'_>) -> Result<bool, StoreError> {
+    let all = private.settings_under::<Host>(HOSTS)?;
+    Ok(all
+        .iter()
+        .any(|host| host.is_active() && host.check_version().is_err()))
 }
 
 /// Replaces a mirror's entry with the result of `change`.
@@ -227,9 +235,9 @@ impl Host {
         !self.leaving && self.failure != Some(Refusal::NotPaired)
     }
 
-    /// Whether it is active, and new enough to answer calls and keep backups.
+    /// Whether it is active, and new enough to answer calls.
     pub(crate) fn is_usable(&self) -> bool {
-        self.is_active() && self.response.is_current
+        self.is_active() && self.response.has_calls
     }
 
     /// Fails if its last report showed that it is too old.

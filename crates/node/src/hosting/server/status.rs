@@ -83,6 +83,7 @@ pub(crate) fn report(
     response.time = Some(now);
     response.handle = reader.private()?.handle_of(account)?;
     response.guests.get_or_insert(0);
+    response.has_calls = true;
     response.is_current = true;
     if let Some(Action::Resolve(other)) = request.action {
         response.record = record(&reader, other)?;

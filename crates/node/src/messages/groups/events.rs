@@ -19,6 +19,8 @@ pub enum Occurrence {
     Left,
     /// An admin has removed it.
     Removed,
+    /// It has moved to a successor.
+    Moved,
     /// It has deleted one of its messages for everyone.
     Deleted,
     /// It has set the timer of disappearing messages to these seconds; zero for off.

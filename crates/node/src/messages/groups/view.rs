@@ -26,6 +26,9 @@ pub struct ChatView {
     /// The community that it is in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub community: Option<Peer>,
+    /// That community's name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub community_name: Option<String>,
     /// What its admins say about it, as plain text; may be empty.
     pub description: String,
     /// The user's place in it.
@@ -155,11 +158,13 @@ impl ChatView {
                     && (one.has_joined || readers::is_outdated(private, account, now)?),
             });
         }
+        let parent = group.parent.map_or(Ok(None), |id| private.community(id))?;
         let inviter = group.invitation.as_ref().map(|one| one.from);
         Ok(Self {
             id: group.id.peer(),
             name: group.name.clone(),
             community: group.parent.map(|id| id.peer()),
+            community_name: parent.map(|row| row.name),
             description: clean::text(&group.description),
             state: group.state(own),
             owner: group.owner,

@@ -19,6 +19,7 @@ use crate::{
     cli::{
         context::Context,
         format::{counted, harmless},
+        gate::Anyway,
     },
     failure::Failure,
 };
@@ -194,7 +195,6 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let members = accounts(who)?;
             let node = context.signing_node()?;
             let chat = node.chats().create_in(community, access, name, &members)?;
-            message::explain(context, &node)?;
             return show(context, &chat);
         }
         Some(Action::Show { id }) => {
@@ -237,9 +237,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
     };
     let id = find(&reader, id)?;
-    let node = context.signing_node()?;
+    drop(reader);
+    let node = match change.intent(id) {
+        Some(intent) => context.gated_node(intent, Anyway::default())?,
+        None => context.signing_node()?,
+    };
     let chat = node.chats().change(id, vec![change])?;
-    message::explain(context, &node)?;
     show(context, &chat)
 }
 
@@ -296,7 +299,10 @@ fn summary(chat: &ChatView) -> String {
 fn show(context: &Context, chat: &ChatView) -> Outcome {
     let members = chat.members.iter().map(|one| {
         let role = match one.joined {
-            _ if one.needs_update => "invited, but has to update OurSpace",
+            true if one.needs_update => {
+                "member, but has yet to be online with this version of OurSpace"
+            }
+            false if one.needs_update => "invited, but has to update OurSpace",
             false => "invited",
             true if chat.owner == Some(one.account) => "owner",
             true if one.admin => "admin",

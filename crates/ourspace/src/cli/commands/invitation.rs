@@ -370,7 +370,10 @@ fn describe(link: &OpenLink) -> String {
     )];
     lines.push(match &link.url {
         Some(url) => format!("  {url}"),
-        None => format!("  made by {} on another device", link.made_by),
+        None => format!(
+            "  made by {}; only the device that made it has its URL",
+            link.made_by
+        ),
     });
     let requests = link.requests.iter();
     lines.extend(

@@ -104,7 +104,16 @@ fn a_group_carries_on_and_admits_a_newcomer_by_an_open_link_before_its_owner_upg
     until("the message", || {
         links::texts(&ada, id).contains("Hello from Cy")
     });
-    assert_eq!(conversation(&cy, id, "text"), ["Hello from Cy"]);
+    // Ada wrote that before Cy joined.
+    ada.shell.run(&["held", "send", "--all"]).ok();
+    until("the old message", || {
+        links::texts(&bob, id).contains(GROUP_MESSAGES[2])
+    });
+    send(&ada, id, "Welcome");
+    until("the new message", || {
+        links::texts(&cy, id).contains("Welcome")
+    });
+    assert_eq!(conversation(&cy, id, "text"), ["Hello from Cy", "Welcome"]);
 }
 
 #[test]

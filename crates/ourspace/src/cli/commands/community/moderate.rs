@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::{
-    api::{Intent, Sent},
-    communities::{ChatEntry, Decision},
+    api::{Intent, NameQuery, Sent},
+    communities::{ChatEntry, ChildChat, CommunityError, Decision},
     publishing::attach,
     reading::item_ref,
 };
 use ourspace_platform::task::block_on;
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, tox::Peer};
 
 use super::{Fields, Id, changed, find};
 use crate::{
@@ -42,7 +42,7 @@ pub(super) enum Command {
         /// Let anyone who finds its web page join, for 180 days or 1,000 people
         #[arg(long, value_name = "true|false")]
         join_button: Option<bool>,
-        /// Stop listing the group chat with this name
+        /// Stop listing the chat or the link with this name; a chat's members keep it
         #[arg(long, value_name = "NAME")]
         remove_chat: Option<String>,
         #[command(flatten)]
@@ -58,7 +58,7 @@ pub(super) enum Command {
     Pin(Post),
     /// Unpin a post
     Unpin(Post),
-    /// Stop an account from posting, replying and liking; in a private community also from reading, which revokes all links
+    /// Stop an account from posting, replying and liking; in a private community also from reading, and earlier links then ask for approval
     Ban {
         #[command(flatten)]
         member: Member,
@@ -150,9 +150,15 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
             context.signing_time()?;
             let node = context.read_only_node()?;
             let mut change = fields.into_change(name);
-            if !add_chat.is_empty() || remove_chat.is_some() {
-                let old = node.snapshot()?.community(id)?.chats;
-                change.chats = Some(chats(old, &add_chat, remove_chat.as_deref()));
+            let old = node.snapshot()?.community(id)?;
+            let link = remove_chat
+                .as_deref()
+                .filter(|name| old.chats.iter().any(|chat| chat.name == *name));
+            if let (Some(name), None) = (&remove_chat, link) {
+                change.unlist_chat = Some(listed_chat(&old.child_chats, name)?);
+            }
+            if !add_chat.is_empty() || link.is_some() {
+                change.chats = Some(chats(old.chats, &add_chat, link));
             }
             if let Some(is_on) = join_button {
                 let link = invite_link::of(node.account(), &control::network(&context.home)?);
@@ -191,6 +197,20 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Remove(post) => on_post(&post, Decision::Remove, "removed"),
         Command::Pin(post) => on_post(&post, Decision::Pin, "pinned"),
         Command::Unpin(post) => on_post(&post, Decision::Unpin, "unpinned"),
+    }
+}
+
+/// The listed chat with a name or an ID.
+fn listed_chat(all: &[ChildChat], name: &str) -> Result<Peer, Failure> {
+    let query = NameQuery::new(name);
+    let is_meant =
+        |chat: &&ChildChat| chat.listed && (query.is(&chat.name) || chat.id.to_string() == name);
+    match Vec::from_iter(all.iter().filter(is_meant))[..] {
+        [chat] => Ok(chat.id),
+        [] => Err(Failure::refused(CommunityError::NotListed.to_string())),
+        _ => Err(Failure::usage(
+            "several chats have that name; give the ID from `ourspace community show`",
+        )),
     }
 }
 

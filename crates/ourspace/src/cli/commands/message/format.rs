@@ -4,7 +4,7 @@ use ourspace_node::{
     api::{ConversationEvent, Occurrence},
     messages::{CallState, CallView, ContactState, ContactView, Delivery, Download, MessageView},
 };
-use ourspace_protocol::time::rfc3339;
+use ourspace_protocol::{time::rfc3339, tox::Peer};
 
 use crate::cli::format::{harmless, local_date, size};
 
@@ -36,11 +36,21 @@ pub(super) fn message(one: &MessageView) -> String {
         _ if !one.extras.outgoing => format!("from {}", one.from),
         _ if one.call.is_some() => format!("to {}", one.contact),
         Delivery::Declined => format!("to {} (declined)", one.contact),
+        Delivery::Waiting if one.waiting == Some("removed") => format!(
+            "to {} (not sent: you were no longer in the group)",
+            one.contact
+        ),
         Delivery::Waiting => {
             let why = match one.waiting {
                 Some("moved") => ": the account has moved, see `ourspace moves`",
                 Some("outdated") => ": they have to upgrade OurSpace",
                 Some("expired") => ": they have to renew their device",
+                Some("mirror_outdated") => ": your mirror's operator has to upgrade it",
+                Some("full") => ": the group's mirror is full, tell its operator",
+                Some("quota") => {
+                    ": the file exceeds your quota on your mirror, see `ourspace host`"
+                }
+                Some("rate") => ": a member can send 3,600 messages an hour",
                 Some(_) => ": this device cannot publish, see `ourspace status`",
                 None => "",
             };
@@ -69,6 +79,7 @@ pub(super) fn event(one: &ConversationEvent) -> String {
         Occurrence::Joined => "joined",
         Occurrence::Left => "left",
         Occurrence::Removed => "was removed",
+        Occurrence::Moved => "moved to a new account",
         Occurrence::Deleted => "deleted a message",
         Occurrence::Timer(0) => "turned off disappearing messages",
         Occurrence::Timer(seconds) => &format!("set messages to disappear after {seconds} seconds"),
@@ -93,6 +104,7 @@ fn details(one: &MessageView) -> String {
     let state = match (file.transferred, file.state) {
         (Some(bytes), _) => &format!(", {}% transferred", bytes * 100 / file.size),
         (_, Download::Offered) => "; get it with `ourspace message download`",
+        (_, Download::Downloading) if matches!(one.contact, Peer::Group(_)) => ", downloading",
         (_, Download::Downloading) => ", waiting for the sender",
         (_, Download::Failed) => "; the download was cancelled or damaged, or the disk is full",
         (_, Download::Complete) => "",

@@ -70,7 +70,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let to = addressee(to)?;
             let node = context.signing_node()?;
             queued(context, &node.messages().forward(from, *id, to)?)?;
-            explain(context, &node)?;
+            explain(context, &node, to.peer)?;
         }
         Some(Action::React { who, id, emoji }) => {
             let reaction = MessageChange::React(emoji.clone().unwrap_or_default());
@@ -219,7 +219,7 @@ fn send(
             )?;
         }
     }
-    explain(context, &node)
+    explain(context, &node, to.peer)
 }
 
 fn queued(context: &Context, sent: &MessageView) -> Result<(), Failure> {
@@ -277,7 +277,7 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
         );
     }
     last.iter().try_for_each(|sent| queued(context, sent))?;
-    explain(context, &node)
+    explain(context, &node, to.peer)
 }
 
 /// Never overwrites a file, and leaves none behind if it fails.
@@ -315,8 +315,10 @@ fn call(context: &Context, node: &Node, hang_up: bool) -> Result<(), Failure> {
     Ok(())
 }
 
-pub(super) fn explain(context: &Context, node: &Node) -> Result<(), Failure> {
-    if !TOX_EXPLAINED.get(node.home())? && !node.home().is_tor_only()? {
+/// Says once what Tox reveals. Groups do not use it.
+fn explain(context: &Context, node: &Node, to: Peer) -> Result<(), Failure> {
+    let is_group = matches!(to, Peer::Group(_));
+    if !is_group && !TOX_EXPLAINED.get(node.home())? && !node.home().is_tor_only()? {
         context.output.say(EXPLANATION);
         TOX_EXPLAINED.set(node.home(), &true)?;
     }
@@ -365,10 +367,13 @@ pub(super) fn addressee(context: &Context, node: &Node, who: &str) -> Result<Add
             // An admin chooses a group's name, so it never wins over a person's.
             let snapshot = node.snapshot()?;
             let mut groups = snapshot.chats()?;
-            groups.retain(|one| {
-                one.state == ChatState::Joined
-                    && ourspace_node::api::NameQuery::new(who).is(&one.name)
+            groups.retain(|group| {
+                group.state != ChatState::Invited
+                    && ourspace_node::api::NameQuery::new(who).is(&group.name)
             });
+            if groups.iter().any(|group| group.state == ChatState::Joined) {
+                groups.retain(|group| group.state == ChatState::Joined);
+            }
             if let ([group], Err(DisplayNameError::Unknown)) =
                 (&groups[..], snapshot.account_named(who, Among::Follows))
             {
