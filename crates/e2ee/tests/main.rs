@@ -15,6 +15,7 @@ mod formats;
 mod group_vectors;
 mod groups;
 mod judge;
+mod key_graphs;
 mod key_histories;
 mod limits;
 mod link_vectors;
