@@ -357,3 +357,11 @@ fn a_device_is_owed_nothing_once_its_first_prekey_is_due_to_be_erased() {
         assert_eq!(ada.keyring.owed(&ada.graph(stage), &roster).len(), owed);
     }
 }
+
+#[test]
+fn slots_are_split_into_entries_of_300() {
+    let (mut stage, [mut ada]) = club(true);
+    let id = ada.key(&mut stage);
+    let all = share(id, &PSK, &PSK, &vec![recipient(&ada); 301], &mut stage.rng);
+    assert!(all.len() == 2 && all.iter().all(Body::is_valid));
+}
