@@ -83,13 +83,16 @@ fn many_rounds_of_simultaneous_keys_are_each_visited_once() {
 }
 
 #[test]
-fn a_departure_leaves_links_open() {
-    let (mut stage, [mut ada, mut bob]) = club(true);
+fn a_departure_leaves_open_a_link_from_after_a_ban() {
+    let (mut stage, [mut ada, mut bob, _]) = club(true);
     let stage = &mut stage;
+    ada.ban(stage, 2);
+    ada.make_link(stage, 1);
     bob.write(stage, Body::Leave {});
     ada.receive(stage, &stage.all);
-    let links = Vec::from_iter(ada.state(stage).links.into_values());
-    assert!(matches!(&links[..], [link] if !link.approve));
+    let state = ada.state(stage);
+    let needs_approval = |link| state.links[&stage.cast.pass(0, link).link].approve;
+    assert_eq!([0, 1].map(needs_approval), [true, false]);
 }
 
 #[test]
@@ -353,7 +356,7 @@ fn a_device_is_owed_nothing_once_its_first_prekey_is_due_to_be_erased() {
         (0..later_prekeys).for_each(|_| laptop.publish(stage));
         ada.receive(stage, &stage.all);
         let roster = ada.roster(stage);
-        assert_eq!(roster.device_count(), 2);
+        assert_eq!([roster.device_count(), roster.recipients().len()], [2, 2]);
         assert_eq!(ada.keyring.owed(&ada.graph(stage), &roster).len(), owed);
     }
 }
