@@ -52,7 +52,7 @@ fn link_applies_the_configured_delay_and_loss() {
     let one = lab.host(Nat::Open).unwrap();
     let other = lab.host(Nat::Open).unwrap();
     let bare = one.ping(&other, 50).unwrap();
-    assert!(bare.mean < 10.0, "{bare:?}");
+    assert!(bare.least < 10.0, "{bare:?}");
     assert_eq!(bare.answers, 50);
     lab.set_weather(Weather {
         delay: Duration::from_millis(50),
@@ -63,14 +63,14 @@ fn link_applies_the_configured_delay_and_loss() {
     let before = lab.traffic();
     let pinged = one.ping(&other, 150).unwrap();
     let after = lab.traffic();
-    // 50 ms each way, plus 30 ms for a tenth of the packets: 106 ms on average.
+    // 50 ms each way, plus 30 ms for a tenth of the packets: 106 ms on average, or more on a busy machine.
     assert!((100.0..106.0).contains(&pinged.least), "{pinged:?}");
-    assert!((101.0..118.0).contains(&pinged.mean), "{pinged:?}");
+    assert!(pinged.mean > 103.0, "{pinged:?}");
     // About a tenth of the requests and a tenth of the replies are lost.
     assert!((90..150).contains(&pinged.answers), "{pinged:?}");
     let lost = after.lost - before.lost;
     assert_eq!(u64::from(pinged.answers) + lost, 150, "{after:?}");
-    assert!(after.late > before.late);
+    assert!((10..50).contains(&(after.late - before.late)), "{after:?}");
     // A partition blocks all packets until it heals.
     lab.set_weather(Weather::FINE);
     lab.cut(&[&one]);

@@ -54,7 +54,6 @@ const PACKAGES: &[Package] = &[
     program("git", "2.30", "git"),
     program("gnome-keyring", "42", "gnome-keyring-daemon"),
     program("iproute2", "6", "ip"),
-    program("iputils-ping", "20211215", "ping"),
     program("libheif-examples", "1.15", "heif-enc"),
     program("libimage-exiftool-perl", "12.57", "exiftool"),
     program("libsecret-tools", "0.20", "secret-tool"),

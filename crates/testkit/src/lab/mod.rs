@@ -2,7 +2,7 @@
 //! link with delay, loss and reordering.
 //!
 //! No traffic leaves the machine: the only routes lead to devices whose packets this process
-//! forwards. The lab needs root, iproute2, nftables, ping and Linux, and reports which is missing.
+//! forwards. The lab needs root, iproute2, nftables and Linux, and reports which is missing.
 //! Dropping its values tears it down, including the processes in it. Leftovers of a killed process
 //! are removed by the next one.
 

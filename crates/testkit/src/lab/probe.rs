@@ -2,17 +2,22 @@
 
 use std::{
     net::{Ipv4Addr, SocketAddr, UdpSocket},
-    time::Duration,
+    sync::atomic::{AtomicBool, Ordering},
+    thread,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::{Host, space::output};
+use super::Host;
 
 /// How long to wait for a packet, apart from the link's own delay. Allows for a busy machine.
 const PACKET_TIMEOUT: Duration = Duration::from_millis(400);
 /// Send attempts per packet, to tolerate loss.
 const TRIES: u32 = 5;
+const PING_INTERVAL: Duration = Duration::from_millis(20);
+/// After this long without a reply, the remaining pings are lost.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// NAT filtering behavior: which senders can reach a mapped port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +39,7 @@ pub struct Probed {
     pub enters: Enters,
 }
 
-/// Statistics from `ping`.
+/// Statistics of round trips.
 #[derive(Clone, Copy, Debug)]
 pub struct Pinged {
     /// The shortest round trip, in milliseconds.
@@ -81,17 +86,53 @@ impl Host {
         Ok(socket)
     }
 
-    /// Pings another host's public address.
+    /// Measures the round trip to a host without NAT. The `ping` program would count a last reply as lost if it is a
+    /// few milliseconds late.
     ///
     /// # Errors
-    /// If `ping` is missing or gets no reply.
+    /// If there is no reply.
     pub fn ping(&self, other: &Self, times: u32) -> Result<Pinged> {
-        let mut ping = self.command("ping");
-        ping.args(["-q", "-i", "0.02", "-W", "2", "-c"])
-            .arg(times.to_string())
-            .arg(other.address().to_string());
-        let said = output(&mut ping)?;
-        pinged(&said).with_context(|| format!("ping says: {said}"))
+        let (near, far) = (self.socket()?, other.socket()?);
+        near.connect((other.address(), far.local_addr()?.port()))?;
+        near.set_read_timeout(Some(REPLY_TIMEOUT))?;
+        let is_done = AtomicBool::new(false);
+        let start = Instant::now();
+        let now = || start.elapsed().as_secs_f64() * 1e3;
+        let round_trips = thread::scope(|scope| {
+            scope.spawn(|| echo(&far, &is_done));
+            scope.spawn(|| {
+                for _ in 0..times {
+                    drop(near.send(&now().to_be_bytes()));
+                    thread::sleep(PING_INTERVAL);
+                }
+            });
+            let mut sent = [0; 8];
+            let round_trips = Vec::from_iter((0..times).map_while(|_| {
+                near.recv(&mut sent).ok()?;
+                Some(now() - f64::from_be_bytes(sent))
+            }));
+            is_done.store(true, Ordering::Relaxed);
+            round_trips
+        });
+        let answers = u32::try_from(round_trips.len())?;
+        Ok(Pinged {
+            mean: round_trips.iter().sum::<f64>() / f64::from(answers),
+            least: round_trips
+                .into_iter()
+                .reduce(f64::min)
+                .context("no reply")?,
+            answers,
+        })
+    }
+}
+
+/// Sends each packet back.
+fn echo(socket: &UdpSocket, is_done: &AtomicBool) {
+    let mut packet = [0; 8];
+    while !is_done.load(Ordering::Relaxed) {
+        if let Ok((_, sender)) = socket.recv_from(&mut packet) {
+            drop(socket.send_to(&packet, sender));
+        }
     }
 }
 
@@ -121,32 +162,4 @@ fn enters(from: &UdpSocket, mapped: SocketAddr, inside: &UdpSocket) -> Result<bo
         }
     }
     Ok(false)
-}
-
-/// Reads "20 packets transmitted, 19 received, …" and "rtt min/avg/max/mdev = 1/2/3/4 ms".
-fn pinged(message: &str) -> Option<Pinged> {
-    let answers = message
-        .split(", ")
-        .find(|part| part.ends_with(" received"))?;
-    let times = message.split("rtt min/avg/max/mdev = ").nth(1)?;
-    let mut times = times.split('/');
-    Some(Pinged {
-        least: times.next()?.parse().ok()?,
-        mean: times.next()?.parse().ok()?,
-        answers: answers.split(' ').next()?.parse().ok()?,
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn ping_output_is_parsed() {
-        let said = "--- 11.2.0.1 ping statistics ---\n20 packets transmitted, 19 received, \
-                    5% packet loss, time 400ms\nrtt min/avg/max/mdev = 100.2/101.5/110.0/2.1 ms\n";
-        let pinged = pinged(said).unwrap();
-        assert_eq!(pinged.answers, 19);
-        assert!((pinged.least - 100.2).abs() < 1e-9 && (pinged.mean - 101.5).abs() < 1e-9);
-    }
 }

@@ -174,9 +174,8 @@ pub(super) fn output(command: &mut Command) -> Result<String> {
     let told = || format!("{command:?}").replace('"', "");
     let words = told();
     let output = command.stdin(Stdio::null()).output();
-    let output = output.with_context(|| {
-        format!("cannot start {words}: the lab needs iproute2, nftables and ping")
-    })?;
+    let output = output
+        .with_context(|| format!("cannot start {words}: the lab needs iproute2 and nftables"))?;
     if !output.status.success() {
         let message = String::from_utf8_lossy(&output.stderr);
         bail!(
