@@ -10,7 +10,7 @@ use crate::{
         CommunityError, Decision,
         editor::Editor,
         groups::{children, entering, messages},
-        membership,
+        keys, membership,
     },
     home::held::Scope,
     identity::Identity,
@@ -217,7 +217,10 @@ impl Chats<'_> {
 
     /// Encrypts a group's queued messages, once a holder has answered. Returns whether that is done.
     pub(crate) async fn send_queued(self, id: GroupId) -> Result<bool, CommunityError> {
-        if self.0.home().may_sign_unasked()?
+        let store = self.0.home().store();
+        let awaits_key = keys::awaits_key(store.read()?.private()?, id, self.0.safe_time())?;
+        if !awaits_key
+            && self.0.home().may_sign_unasked()?
             && let Some(clearance) = self.0.gate().ask_to_write(id).await?
         {
             return self.0.communities().edit_with(clearance, |editor| {

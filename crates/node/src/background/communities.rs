@@ -34,6 +34,8 @@ const RETRY: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(
 const LAST_HOLDER_RETRY: Duration = Duration::from_secs(20);
 /// While that lasts, a member's node is looked up in the DHT after this many failures.
 const LOOKUP_EVERY: u32 = 30;
+/// The most pushed frames that are stored together.
+const FRAMES_PER_ROUND: usize = 16;
 
 impl Node {
     /// Runs one loop for each holder, so that an unreachable one delays no other.
@@ -136,15 +138,16 @@ impl Node {
                 }
             };
             entries.wake_at(session.wake, self.now());
+            let mut received = Vec::new();
             is_full = tokio::select! {
                 biased;
-                frame = frames.recv() => {
-                    let Some(frame) = frame else {
+                count = frames.recv_many(&mut received, FRAMES_PER_ROUND) => {
+                    if count == 0 {
                         // A call finds out whether the holder is gone, so that another takes over.
                         self.sync_with(Session::new(session.holder), true).await;
                         return None;
-                    };
-                    session.note(&frame);
+                    }
+                    received.iter().for_each(|frame| session.note(frame));
                     false
                 }
                 _ = holder.changed() => {

@@ -6,12 +6,13 @@ use ourspace_e2ee::{
         Body, Content, Entry, KeyGraph, KeyId, Plan, PublicKey, Recipient, Roster, check_value,
         group_psk, public_key, share,
     },
+    group::GroupId,
     post::FileKeys,
 };
 use ourspace_protocol::{hash::sha256, time::Millis};
-use ourspace_store::{EntryKind, Selection};
+use ourspace_store::{CommunityRow, EntryKind, Private, Selection};
 
-use super::{CommunityError, editor::Editor};
+use super::{CommunityError, editor::Editor, membership::Membership};
 use crate::publishing::{attach, clearance::Heard};
 
 type Result<T> = std::result::Result<T, CommunityError>;
@@ -20,9 +21,9 @@ type Result<T> = std::result::Result<T, CommunityError>;
 const MIN_WAIT: Millis = 1_000;
 const WAIT_PER_DEVICE: Millis = 300;
 const MAX_WAIT: Millis = 20_000;
-/// So many new devices in this time are a crowd.
+/// So many new devices in this time are a crowd. The time has to outlast their download of the log.
 const CROWD: usize = 8;
-const CROWD_TIME: Millis = 30_000;
+const CROWD_TIME: Millis = 5 * 60_000;
 /// The most plans that one write carries out. A key names at most 800 removals, so it can take several.
 const MAX_PLANS: usize = 8;
 
@@ -32,6 +33,22 @@ fn wait(devices: usize, random: u32) -> Millis {
     let uniform = f64::from(random) / f64::from(u32::MAX);
     let share = 1.0 + uniform.ln() / ((devices as f64).ln() + 1.0);
     MIN_WAIT + (longest as f64 * share.max(0.0)) as Millis
+}
+
+fn has_crowd(private: Private<'_>, row: &CommunityRow, now: Millis) -> Result<bool> {
+    let mut recent = private.community_entries(row, &Selection::MemberKeys, usize::MAX)?;
+    recent.retain(|stored| stored.entry.date.abs_diff(now) < CROWD_TIME);
+    Ok(recent.len() >= CROWD)
+}
+
+/// Whether a write is known to wait for another device's key, so that asking the holders would be of no use yet.
+pub(crate) fn awaits_key(private: Private<'_>, id: GroupId, now: Millis) -> Result<bool> {
+    let due = Membership::load(private, id)?.and_then(|membership| membership.keys.due);
+    let is_waiting = due.is_some_and(|due| now < due && due <= now + MIN_WAIT + MAX_WAIT);
+    match private.community(id)? {
+        Some(row) if is_waiting => has_crowd(private, &row, now),
+        _ => Ok(false),
+    }
 }
 
 impl Editor<'_, '_> {
@@ -332,10 +349,8 @@ impl Editor<'_, '_> {
         if self.ready_key()?.is_some() {
             return Ok(false);
         }
-        let now = self.ledger.now;
-        let mut recent = self.member_key_entries()?;
-        recent.retain(|entry| entry.date.abs_diff(now) < CROWD_TIME);
-        Ok(recent.len() >= CROWD && self.tend_keys()?)
+        let private = self.ledger.writer.private();
+        Ok(has_crowd(private, &self.ledger.row, self.ledger.now)? && self.tend_keys()?)
     }
 
     /// Gives newcomers the key and the history although the user writes nothing. Returns whether it still waits for its turn.

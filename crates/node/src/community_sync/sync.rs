@@ -50,10 +50,25 @@ impl Session {
         }
     }
 
-    /// Takes in a frame of the holder's stream.
+    /// Takes in a frame of the holder's stream. Consecutive updates are joined, so that a device that lags catches up
+    /// in one transaction.
     pub(crate) fn note(&mut self, frame: &[u8]) {
-        self.updates
-            .extend(community::decode::<Vec<Update>>(frame).unwrap_or_default());
+        for mut update in community::decode::<Vec<Update>>(frame).unwrap_or_default() {
+            let previous = self.updates.iter_mut().rfind(|old| old.id == update.id);
+            match previous {
+                // A mirror accepts one page at a time.
+                Some(old)
+                    if !self.holder.is_peer_of_mirror
+                        && old.after.is_some()
+                        && update.after == Some(old.response.summary.last) =>
+                {
+                    old.response.entries.append(&mut update.response.entries);
+                    update.response.entries = std::mem::take(&mut old.response.entries);
+                    old.response = update.response;
+                }
+                _ => self.updates.push(update),
+            }
+        }
     }
 }
 
@@ -282,5 +297,43 @@ impl Communities<'_> {
             }
         }
         false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ourspace_protocol::host::community::{Response, Summary};
+
+    use super::*;
+
+    /// A frame with the entry that follows a position.
+    fn frame(after: u8) -> Vec<u8> {
+        let response = Response {
+            summary: Summary {
+                last: u64::from(after) + 1,
+                ..Summary::default()
+            },
+            entries: vec![Blob(vec![after])],
+            ..Response::default()
+        };
+        community::encode(&vec![Update {
+            id: [1; 32],
+            after: Some(after.into()),
+            response,
+        }])
+    }
+
+    #[test]
+    fn updates_are_joined_up_to_a_gap() {
+        let mut session = Session::new(Holder::new("peer"));
+        for after in [3, 4, 6] {
+            session.note(&frame(after));
+        }
+        let [joined, apart] = &session.updates[..] else {
+            panic!("{:?}", session.updates);
+        };
+        assert_eq!((joined.after, joined.response.summary.last), (Some(3), 5));
+        assert_eq!(joined.response.entries, [Blob(vec![3]), Blob(vec![4])]);
+        assert_eq!(apart.after, Some(6));
     }
 }
