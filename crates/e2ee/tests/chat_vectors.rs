@@ -11,15 +11,12 @@ use ourspace_e2ee::{
     prekey,
 };
 use ourspace_protocol::{
-    cbor::Writer,
     grant::Grant,
-    hash::sha256,
-    seams::Signer,
     signature::Scheme,
     succession::{Succession, claim, successor_hash},
 };
 use ourspace_testkit::{
-    signing::{NOW, TestKey, sign_grant, sign_succession},
+    signing::{NOW, TestKey, sign_grant, sign_group_entry, sign_succession},
     vectors::Hex,
 };
 use serde_json::{Value, json};
@@ -166,25 +163,8 @@ fn signals(all: &mut Vec<Value>) {
     }
 }
 
-/// Signs some JSON as version 0.5 signed the entry of a group.
 pub(crate) fn sign_json(by: &Person, date: u64, json: &Value) -> Vec<u8> {
-    let json = json.to_string().into_bytes();
-    let grant = by.grant.to_bytes();
-    let signed = [
-        b"ourspace/group-entry/1".as_slice(),
-        &date.to_be_bytes(),
-        &json,
-        &grant,
-    ]
-    .concat();
-    let mut writer = Writer::new();
-    writer.raw(&[11]);
-    writer.array(4);
-    writer.bytes(&grant);
-    writer.bytes(&json);
-    writer.uint(date);
-    writer.bytes(&Signer::sign(&by.device, &sha256(&signed)).unwrap().0);
-    writer.finish()
+    sign_group_entry(json, date, &by.grant, &by.device)
 }
 
 pub(crate) fn sign(

@@ -5,6 +5,7 @@
 
 use ourspace_protocol::{
     account::Account,
+    cbor::Writer,
     dag::cid::{Cid, Codec},
     delta::Delta,
     eip712::TypedData,
@@ -217,4 +218,31 @@ pub fn sign_changes(
         ..record(key)
     };
     (sign_record(record, None, key).to_bytes(), delta)
+}
+
+/// Signs some JSON as version 0.5 signed the entry of a group.
+#[must_use]
+pub fn sign_group_entry(
+    json: &serde_json::Value,
+    date: Millis,
+    grant: &SignedGrant,
+    device: &TestKey,
+) -> Vec<u8> {
+    let json = json.to_string().into_bytes();
+    let grant = grant.to_bytes();
+    let signed = [
+        b"ourspace/group-entry/1".as_slice(),
+        &date.to_be_bytes(),
+        &json,
+        &grant,
+    ]
+    .concat();
+    let mut writer = Writer::new();
+    writer.raw(&[11]);
+    writer.array(4);
+    writer.bytes(&grant);
+    writer.bytes(&json);
+    writer.uint(date);
+    writer.bytes(&device.sign(&sha256(&signed)).0);
+    writer.finish()
 }

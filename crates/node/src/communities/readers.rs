@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_e2ee::community::{Body, Community, Entry};
+use ourspace_e2ee::{
+    chat::MessageId,
+    community::{Body, CONVERTED, Community, Entry},
+};
 use ourspace_protocol::{
     grant::Grant,
     host::{
@@ -19,6 +22,14 @@ use super::{
 };
 
 type Result<T> = std::result::Result<T, StoreError>;
+
+/// The appointment that an entry is under.
+fn appointment_of(entry: &Entry) -> Option<MessageId> {
+    match &entry.content.body {
+        Body::Converted(signed) => signed.under,
+        _ => entry.content.under,
+    }
+}
 
 /// A peer that calls or subscribes.
 pub(crate) struct Caller {
@@ -116,6 +127,11 @@ impl Caller {
             response.denial = response.denial.or(Some(Denial::Revoked));
         }
         let salt = newest.and_then(|one| one.entry.content.salt);
+        let old_removal = state
+            .converted
+            .as_ref()
+            .and_then(|roster| roster.former.get(&grant.account))
+            .filter(|_| salt.is_none_or(|salt| salt == CONVERTED));
         // A ban says more than a departure or the end of a link, which may have come later.
         let weight = |entry: &Entry| match &entry.content.body {
             Body::Ban { account, ends, .. }
@@ -127,6 +143,9 @@ impl Caller {
             }
             Body::Retire { account, .. } if *account == grant.account => Some(2),
             Body::Leave {} if (entry.author, entry.content.salt) == (grant.account, salt) => {
+                Some(1)
+            }
+            Body::Converted(_) if old_removal.is_some_and(|old| old.operation == entry.id) => {
                 Some(1)
             }
             Body::Revoke { link } if links.contains(link) => Some(0),
@@ -153,7 +172,7 @@ impl Caller {
             grounds.extend(all.iter().filter(is_dismissal));
         }
         let mut at = 0;
-        while let Some(under) = grounds.get(at).map(|one| one.entry.content.under) {
+        while let Some(under) = grounds.get(at).map(|one| appointment_of(&one.entry)) {
             let is_new = |one: &&StoredEntry| {
                 Some(one.entry.id) == under
                     && grounds.iter().all(|known| known.entry.id != one.entry.id)

@@ -2,13 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use ourspace_e2ee::chat::MessageId;
-use ourspace_protocol::feed::model::{Item, ItemId};
+use ourspace_e2ee::{chat::MessageId, group::Operation};
+use ourspace_protocol::{
+    feed::model::{Item, ItemId},
+    host::community::Response,
+};
 use ourspace_store::Store;
-use ourspace_testkit::{communities::Cast, random::Random, signing::NOW};
+use ourspace_testkit::{
+    communities::{Cast, SALT, wallet},
+    random::Random,
+    signing::{NOW, TestKey, grant, sign_grant, sign_group_entry},
+};
+use serde_json::json;
 use tempfile::TempDir;
 
 use super::*;
+use crate::communities::readers::Caller;
 
 /// A store that keeps one community, as a mirror does.
 struct Holder {
@@ -147,4 +156,50 @@ fn a_member_stores_32_mb_and_more_after_deleting() {
         assert_eq!(receive(ledger, &[post(count)])?, None);
         Ok(())
     });
+}
+
+#[test]
+fn a_member_whom_version_0_5_has_removed_is_shown_the_removal_and_nothing_later() {
+    let mut cast = Cast::default();
+    let [ada, bea, cy, dan] = [0, 1, 2, 3].map(|person| cast.accounts[person]);
+    cast.id = GroupId::new(ada, SALT);
+    let device = TestKey::named("device");
+    let sign = |person, seq: u64, under: Option<&Vec<u8>>, operation: Operation| {
+        let under = under.map(|payload| Entry::verify(payload).unwrap().id);
+        let json = json!({ "group": cast.id, "seq": seq, "under": under, "body": { "operation": operation } });
+        let grant = sign_grant(grant(&wallet(person), &device), &wallet(person));
+        sign_group_entry(&json, NOW + seq, &grant, &device)
+    };
+    let add = |account| Operation::Add {
+        members: [(account, 1)].into(),
+        link: None,
+    };
+    let appointment = sign(0, 3, None, Operation::Appoint { account: bea });
+    let removal = sign(
+        1,
+        4,
+        Some(&appointment),
+        Operation::Remove {
+            account: cy,
+            round: 1,
+        },
+    );
+    let log = [
+        sign(0, 0, None, Operation::Create { salt: SALT }),
+        sign(0, 1, None, add(bea)),
+        sign(0, 2, None, add(cy)),
+        appointment.clone(),
+        removal.clone(),
+        sign(0, 5, None, add(dan)),
+    ];
+    let caller = Caller {
+        peer: String::new(),
+        grant: Some(grant(&wallet(2), &device)),
+    };
+    let mut response = Response::default();
+    Holder::new(&cast).with(|ledger| {
+        assert_eq!(receive(ledger, &log)?, None);
+        caller.explain(ledger.writer.private(), &ledger.row, &mut response)
+    });
+    assert_eq!(response.entries, [Blob(appointment), Blob(removal)]);
 }
