@@ -292,6 +292,8 @@ export function attach(composer, parent, signal) {
   async function move(from, to) {
     const there = ((await kept((files) => files.getAll())) ?? []).filter((one) => one.draft === from);
     for (const one of there) await kept((files) => (to ? files.put({ ...one, draft: to }) : files.delete(one.number)));
+    // This waits for the commit of those transactions, which leaving the page would abort.
+    await kept((files) => files.count());
   }
   async function begin() {
     if (sessionStorage.getItem("undone") === draft) await move(PUBLISHED, draft);
