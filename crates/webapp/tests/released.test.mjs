@@ -14,7 +14,8 @@ test("it opens whole in this version, and its new backups can be restored", asyn
   await ada.run("message", "send", bea.account, "An old answer");
   await bea.sees("An old answer");
   const phrase = await bea.writePhrases();
-  await bea.sent();
+  // This version's mirror takes the phone's backup only after the upgrade.
+  await ada.sees("An old photo", "timeline");
   const version = () => bea.page.evaluate(async () => (await caches.keys()).filter((name) => name.startsWith("ourspace ")));
   const old = await version();
 
