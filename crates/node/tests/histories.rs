@@ -23,7 +23,10 @@ use ourspace_node::{
     home::Home,
     identity::{Identity, recover, restore_guard},
     publishing::compose::Relation,
-    recovery::backup::{self, Options},
+    recovery::{
+        backup::{self, Options},
+        moves::Review,
+    },
     sync::mirror::take,
 };
 use ourspace_protocol::{account::Account, time::Millis};
@@ -341,7 +344,7 @@ impl World {
         }
     }
 
-    /// The successor gets the public posts, and the old account nothing more from its friends.
+    /// The successor gets the public posts once it has reviewed them, and the old account nothing more from its friends.
     fn recover(self) {
         let old = self.owner.account();
         let heir = from_key(&self.around, &self.keys[1], None);
@@ -353,6 +356,13 @@ impl World {
         heir.sync_account().unwrap();
         heir.fetch(&self.mirror, old);
         (0..2).for_each(|_| heir.sync_account().unwrap());
+        let recovery = heir.node.recovery();
+        let held = recovery.unreviewed(None).unwrap();
+        let review = Review {
+            accept: held.iter().map(|entry| entry.id).collect(),
+            ..Review::default()
+        };
+        recovery.import_old_account(None, review).unwrap();
         let public = self
             .posts
             .into_iter()
