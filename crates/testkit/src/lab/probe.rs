@@ -92,7 +92,8 @@ impl Host {
     /// # Errors
     /// If there is no reply.
     pub fn ping(&self, other: &Self, times: u32) -> Result<Pinged> {
-        let (near, far) = (self.socket()?, other.socket()?);
+        let near = self.socket()?;
+        let far = other.socket()?;
         near.connect((other.address(), far.local_addr()?.port()))?;
         near.set_read_timeout(Some(REPLY_TIMEOUT))?;
         let is_done = AtomicBool::new(false);
