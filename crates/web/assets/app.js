@@ -1,6 +1,9 @@
 // What the pages do by themselves. Without this file everything still works, by forms and links.
 import "./local-time.js";
 import { fieldsOf, lock, send, showRefusal, watchForms } from "./forms.js";
+import { replaceUrl, visit } from "./navigation.js";
+import { anticipate } from "./optimistic.js";
+import { onPage } from "./page.js";
 export const $ = (what, within = document) => within.querySelector(what);
 export const all = (what, within = document) => [...within.querySelectorAll(what)];
 // The path above the pages, which is empty except in the browser app.
@@ -37,7 +40,7 @@ export function recount(old, fresh) {
 }
 
 // What a button has changed, or what one has come to: the node's answer stands in its place.
-async function swap(old, request) {
+async function swap(old, request, undo) {
   try {
     const answer = await request;
     const page = document.createElement("template");
@@ -54,6 +57,7 @@ async function swap(old, request) {
     // Whoever goes by keys goes on from here.
     if (held) came[0]?.focus({ preventScroll: true });
   } catch (error) {
+    undo?.();
     say(why(error));
   }
 }
@@ -65,7 +69,7 @@ document.addEventListener("submit", (event) => {
   const body = new URLSearchParams(new FormData(form, event.submitter));
   // It stays what somebody has passed on.
   if (old.dataset.by) body.set("by", old.dataset.by);
-  swap(old, send(form, body));
+  swap(old, send(form, body), anticipate(form, event.submitter));
 });
 const coming = new IntersectionObserver((links) => {
   for (const { target, isIntersecting } of links) {
@@ -102,7 +106,7 @@ document.addEventListener("click", ({ target }) => {
 
 // What was published can be taken back for ten seconds, and is there to be written again, where it was.
 export function takeBack(undo) {
-  if (location.search.includes("posted=")) history.replaceState(null, "", location.pathname);
+  if (location.search.includes("posted=")) replaceUrl(location.pathname);
   setTimeout(() => undo.remove(), 10_000);
   undo.addEventListener("submit", () => {
     const { draft, page, saved } = JSON.parse(sessionStorage.getItem("published") ?? "{}");
@@ -120,49 +124,55 @@ export function takeBack(undo) {
     undo.elements.back.value = page;
   });
 }
-all("[data-undo]").forEach(takeBack);
+onPage("[data-undo]", takeBack);
 
 const edited = new Set();
 document.addEventListener("input", ({ target }) => edited.add(target.form));
 // What cannot be saved stays where it was typed, with the reason; what was saved is said, too.
-for (const form of all("form[data-stay]"))
-  form.addEventListener("submit", async (event) => {
-    event.preventDefault();
-    const data = fieldsOf(form, event.submitter);
-    try {
-      const answer = await send(form, data);
-      if (!answer.ok) return showRefusal(form, answer);
-      if ("download" in form.dataset) return form.submit();
-      if ("kept" in form.dataset) localStorage.removeItem("edit:" + location.pathname);
-      // Loading the page again would discard what was typed into its other forms.
-      edited.delete(form);
-      if (form.dataset.stay && edited.size) {
-        for (const before of all("[name$=-before]", form)) before.value = data.get(before.name.replace("-before", ""));
-        for (const secret of all("[type=password]", form)) secret.value = "";
-        return say(form.dataset.stay);
+onPage("main", () => {
+  edited.clear();
+  for (const form of all("form[data-stay]"))
+    form.addEventListener("submit", async (event) => {
+      event.preventDefault();
+      const data = fieldsOf(form, event.submitter);
+      try {
+        const answer = await send(form, data);
+        if (!answer.ok) return showRefusal(form, answer);
+        if ("download" in form.dataset) return form.submit();
+        if ("kept" in form.dataset) localStorage.removeItem("edit:" + location.pathname);
+        // Loading the page again would discard what was typed into its other forms.
+        edited.delete(form);
+        if (form.dataset.stay && edited.size) {
+          for (const before of all("[name$=-before]", form)) before.value = data.get(before.name.replace("-before", ""));
+          for (const secret of all("[type=password]", form)) secret.value = "";
+          return say(form.dataset.stay);
+        }
+        if (form.dataset.stay) sessionStorage.setItem("saved", form.dataset.stay);
+        lock(form, true);
+        visit(answer.url);
+      } catch (error) {
+        say(why(error));
       }
-      if (form.dataset.stay) sessionStorage.setItem("saved", form.dataset.stay);
-      lock(form, true);
-      location.assign(answer.url);
-    } catch (error) {
-      say(why(error));
-    }
-  });
-if (sessionStorage.getItem("saved")) say(sessionStorage.getItem("saved"));
-sessionStorage.removeItem("saved");
+    });
+  if (sessionStorage.getItem("saved")) say(sessionStorage.getItem("saved"));
+  sessionStorage.removeItem("saved");
+});
 
 // A password that nobody can set anew can be looked at.
-for (const button of all("[data-reveal]")) {
-  button.hidden = false;
-  button.addEventListener("click", () => {
-    const field = button.form.elements.password;
-    button.ariaPressed = field.type === "password";
-    field.type = field.type === "password" ? "text" : "password";
-  });
-}
+onPage("[data-reveal]", () => {
+  for (const button of all("[data-reveal]")) {
+    button.hidden = false;
+    button.addEventListener("click", () => {
+      const field = button.form.elements.password;
+      button.ariaPressed = field.type === "password";
+      field.type = field.type === "password" ? "text" : "password";
+    });
+  }
+});
 
 // File inputs lie invisibly on a drop area that shows the chosen files.
-for (const input of all("input[type=file]:not([hidden])")) {
+onPage("main", (main, signal) => all("input[type=file]:not([hidden])", main).forEach((input) => dress(input, signal)));
+function dress(input, signal) {
   const area = Object.assign(document.createElement("span"), { className: "picker" });
   const thumbnail = Object.assign(new Image(), { alt: "", onload: () => area.append(thumbnail) });
   const show = () => {
@@ -178,16 +188,19 @@ for (const input of all("input[type=file]:not([hidden])")) {
     show();
     if ("submit" in input.dataset && input.files.length) input.form.requestSubmit();
   });
-  addEventListener("pageshow", show);
+  addEventListener("pageshow", show, { signal });
+  signal.addEventListener("abort", () => URL.revokeObjectURL(thumbnail.src));
   show();
 }
 
 // What takes some seconds says so.
-for (const button of all("[data-busy]"))
-  button.form.addEventListener("submit", () => {
-    button.textContent = button.dataset.busy;
-    button.ariaBusy = "true";
-  });
+onPage("[data-busy]", () => {
+  for (const button of all("[data-busy]"))
+    button.form.addEventListener("submit", () => {
+      button.textContent = button.dataset.busy;
+      button.ariaBusy = "true";
+    });
+});
 
 // Pictures as large as the window; arrows lead to the others of the post.
 document.addEventListener("click", (event) => {
@@ -284,7 +297,10 @@ function lead(text, player) {
     node.replaceWith(...parts);
   }
 }
-ready(document);
+onPage("main", (main, signal) => {
+  ready(main);
+  signal.addEventListener("abort", () => coming.disconnect());
+});
 
 // A post's menu opens upward if there is more room there.
 document.addEventListener("click", ({ target }) => {
@@ -310,9 +326,9 @@ document.addEventListener("keydown", (event) => {
     const list = all(".post");
     const at = list.indexOf(document.activeElement.closest(".post"));
     list[Math.max(0, at + step)]?.focus();
-  } else if (event.key === "n") location.assign(root + "/write");
+  } else if (event.key === "n") visit(root + "/write");
   else if (event.key === "/") {
     event.preventDefault();
-    location.assign(root + "/search");
+    visit(root + "/search");
   }
 });

@@ -282,15 +282,5 @@ setInterval(() => {
   find("#call-time").textContent = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }, 500);
 
-// Leaving the page would end the call, so links and forms open in a new tab, and the browser asks first. In the
-// browser app, the links are in a frame and the call is outside it.
-document.addEventListener("click", (event) => {
-  const link = /** @type {HTMLElement} */ (event.target).closest("a");
-  if (!media || !link || event.defaultPrevented || link.hasAttribute("download")) return;
-  event.preventDefault();
-  open(link.href, "_blank", "noopener");
-});
-document.addEventListener("submit", ({ target }) => {
-  /** @type {HTMLFormElement} */ (target).target = media ? "_blank" : "";
-});
+// The call outlasts swapped pages, but a real navigation would end it.
 addEventListener("beforeunload", (event) => media && event.preventDefault());

@@ -1,5 +1,7 @@
 // A click on a post opens its thread, and Reply opens a composer inside the post.
 import { locale } from "./dates.js";
+import { visit } from "./navigation.js";
+import { onPage } from "./page.js";
 
 const INTERACTIVE = "a, button, summary, form, audio, video, .chapters, .menu";
 /** @type {AbortController | undefined} */
@@ -24,7 +26,7 @@ async function toggleReply(post, url) {
   const composer = part.querySelector("form");
   // A live update may have replaced the post meanwhile.
   const parent = post.isConnected ? post : document.querySelector(`[data-post="${post.dataset.post}"]`);
-  if (!composer || !parent) return location.assign(url);
+  if (!composer || !parent) return visit(url);
   for (const element of part.querySelectorAll("[id]")) element.removeAttribute("id");
   parent.append(composer);
   attach(composer, parent, signal);
@@ -52,12 +54,12 @@ document.addEventListener(
     const post = /** @type {HTMLElement | null} */ (target.closest("[data-post]"));
     const link = target.closest("a");
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
-    if (link && "back" in link.dataset && document.referrer && history.length > 1) {
+    if (link && "back" in link.dataset && (history.state?.hasPrevious || (document.referrer && history.length > 1))) {
       event.preventDefault();
       history.back();
     } else if (post && link && "reply" in link.dataset) {
       event.preventDefault();
-      toggleReply(post, link.href).catch(() => location.assign(link.href));
+      toggleReply(post, link.href).catch(() => visit(link.href));
     } else if (post && !target.closest(INTERACTIVE) && !String(getSelection()) && !document.querySelector(".menu[open]")) {
       openThread(target.closest(".quoted") ?? post);
     }
@@ -79,4 +81,7 @@ function localize() {
   for (const time of document.querySelectorAll("time[data-local]")) time.textContent = exact(/** @type {HTMLTimeElement} */ (time));
 }
 document.addEventListener("came", localize);
-localize();
+onPage("main", (_main, signal) => {
+  localize();
+  signal.addEventListener("abort", () => open?.abort());
+});

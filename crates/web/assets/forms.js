@@ -1,9 +1,10 @@
 // Makes every form act once: a lock against a second tap, and an idempotency key that the node checks (`pages/once.rs`).
 // It also asks before a destructive action, and keeps a refused form as it was typed.
+import { visit, whileLoading } from "./navigation.js";
+import { pageSignal } from "./page.js";
 
 /** How long a form stays locked if the browser sends it and then keeps the page, as for a download. */
 const NATIVE_LOCK_MS = 3_000;
-const TYPED = "textarea, input:not([type=hidden], [type=checkbox], [type=radio])";
 
 /** The key of each form's request that has got no response yet, and what that asked for. @type {WeakMap<HTMLFormElement, [string, string]>} */
 const unanswered = new WeakMap();
@@ -54,29 +55,23 @@ export async function showRefusal(form, response) {
   (await import("./field-error.js")).showError(form, await response.text(), response.headers.get("X-Fields") ?? "");
 }
 
-/** @param {HTMLFormElement} form @param {URL} url @param {string} key */
-function submitNatively(form, url, key) {
-  url.searchParams.set("once", key);
-  form.setAttribute("action", url.href);
-}
-
-/** Sends a form with typed text, and then shows what the browser would have shown. @param {HTMLFormElement} form @param {HTMLElement | null} submitter */
-async function submitChecked(form, submitter) {
+/**
+ * Sends a form, and then shows what the browser would have shown.
+ * @param {HTMLFormElement} form @param {HTMLElement | null} submitter @param {(error: unknown) => void} report
+ */
+async function submitChecked(form, submitter, report) {
   const url = actionOf(form, submitter);
+  const page = pageSignal();
   const response = await send(form, fieldsOf(form, submitter), { url, headers: { "X-Check": "1" } });
   const next = response.headers.get("Location");
-  if (!next && !response.headers.get("Content-Type")?.startsWith("text/html")) return showRefusal(form, response);
+  if (!next && !response.headers.get("Content-Type")?.startsWith("text/html"))
+    return form.isConnected ? showRefusal(form, response) : report(new Error(await response.text()));
+  // The user has gone on to another page. A page that is the response may be shown only once, so it still opens.
+  if (next && page.aborted) return;
   lock(form, true);
-  if (next) {
-    const target = new URL(next, url);
-    const isHere = target.hash && target.href.split("#")[0] === location.href.split("#")[0];
-    location.assign(target);
-    if (isHere) location.reload();
-  } else {
-    const replay = document.body.appendChild(Object.assign(document.createElement("form"), { method: "post" }));
-    submitNatively(replay, url, response.key);
-    replay.submit();
-  }
+  if (next) return visit(new URL(next, url));
+  url.searchParams.set("once", response.key);
+  document.body.appendChild(Object.assign(document.createElement("form"), { method: "post", action: url.href })).submit();
 }
 
 /** The question before a destructive action, below the name of what it destroys. @param {HTMLFormElement} form @param {HTMLElement | null} button */
@@ -122,15 +117,11 @@ export function watchForms(report) {
   addEventListener("submit", (event) => {
     const form = /** @type {HTMLFormElement} */ (event.target);
     if (event.defaultPrevented || form.getAttribute("method") !== "post") return;
-    const isInApp = "heard" in document.body.dataset;
-    if (isInApp && form.querySelector(TYPED)) {
+    if ("heard" in document.body.dataset) {
       event.preventDefault();
-      return void submitChecked(form, event.submitter).catch(report);
+      return void whileLoading(submitChecked(form, event.submitter, report)).catch(report);
     }
-    const action = form.getAttribute("action");
-    if (isInApp) submitNatively(form, actionOf(form), newKey());
     lock(form, true);
-    setTimeout(() => (action === null ? form.removeAttribute("action") : form.setAttribute("action", action)));
     setTimeout(() => lock(form, false), NATIVE_LOCK_MS);
   });
   addEventListener("pageshow", ({ persisted }) => persisted && [...document.forms].forEach((form) => lock(form, false)));

@@ -1,8 +1,11 @@
 // What comes while a page is open stands there at once, each in its place. What one reads stays where it is:
 // browsers hold the place, and the text that is being written is not touched.
 import { $, all, ready, recount, replace, takeBack, tune } from "./app.js";
+import { isLeaving, replaceUrl, visit } from "./navigation.js";
+import { onPage, pageSignal } from "./page.js";
 
-const posts = $("[data-live]");
+// The current page's timeline, how it is refreshed, and its title without the count.
+let posts, look, title;
 // A post may stand there for itself, and because somebody has passed it on.
 const key = (post) => post.dataset.post + (post.dataset.by ?? "");
 // Those of the first part: what was read on stands in further ones.
@@ -29,7 +32,7 @@ function unfold(old, fresh) {
 }
 
 export async function get(url, headers) {
-  const answer = await fetch(url, { headers });
+  const answer = await fetch(url, { headers, signal: pageSignal() });
   const page = document.createElement("template");
   page.innerHTML = answer.ok ? await answer.text() : "";
   return answer.ok && page.content;
@@ -130,7 +133,7 @@ async function again(path = location.href) {
   if (!page) return;
   if ($("[data-part=community]")) {
     // The composer comes and goes with the right to post. Its draft is saved.
-    if (!$("[name=community]") !== !$("[name=community]", page)) return location.reload();
+    if (!$("[name=community]") !== !$("[name=community]", page)) return void visit(location.href);
     parts(page);
   }
   const looks = (part) => all("[data-post]", part).map((post) => key(post) + post.dataset.state).join() + $(".far > summary", part)?.textContent;
@@ -151,15 +154,9 @@ async function again(path = location.href) {
   }
   return page;
 }
-const look = posts ? newer : $("[data-thread]") ? again : $("[data-part]") && current;
-// Another conversation may have been opened meanwhile.
-async function current() {
-  const path = location.pathname;
-  const page = await get(location.href);
-  if (path === location.pathname) parts(page);
-}
+const current = async () => parts(await get(location.href));
 let asking = Promise.resolve();
-export const happened = () => (asking = asking.then(() => look?.()).catch(() => {}));
+export const happened = () => (asking = asking.then(() => isLeaving() || look?.()).catch(() => {}));
 // What is on its way is looked at again and again.
 setInterval(() => $("[data-soon]") && happened(), 2000);
 // The post that was published from here just now: nothing else is asked for.
@@ -231,8 +228,6 @@ export function countLater() {
   dispatchEvent(new Event("conversations"));
   counting ??= setTimeout(() => (counting = void counted()), 200);
 }
-export const retitle = (text) => (title = document.title = text);
-let title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
 function setBadge(link, count) {
   $(".badge", link)?.remove();
   if (count === 0) return;
@@ -242,14 +237,14 @@ function setBadge(link, count) {
   link.append(badge);
 }
 // Notifications that were looked at are read. On this page they stay marked.
-const unread = $("[data-read]");
-if (unread)
+onPage("[data-read]", (unread, signal) =>
   setTimeout(async () => {
-    if (document.hidden) return;
+    if (document.hidden || signal.aborted) return;
     if (!(await fetch(unread.action, { method: "POST", redirect: "manual" }).catch(() => {}))) return;
     unread.remove();
     counted();
-  }, 3000);
+  }, 3000),
+);
 
 // Of a long timeline only what is near stands in the document; the rest waits as text.
 const far = new Map();
@@ -274,8 +269,9 @@ const near = new IntersectionObserver(
 document.addEventListener("came", ({ target }) => target.matches?.(".part") && near.observe(target));
 
 // Where one is, for the next visit: told when the page is left.
-addEventListener("visibilitychange", () => {
-  const there = document.hidden ? all("#posts [data-post]:not([data-by])") : [];
+addEventListener("visibilitychange", () => document.hidden && tellPlace());
+function tellPlace() {
+  const there = all("#posts [data-post]:not([data-by])");
   if (!there.length) return;
   const at = there.find((post) => post.getBoundingClientRect().bottom > 0);
   const date = (post) => $("header time", post).dateTime;
@@ -283,12 +279,11 @@ addEventListener("visibilitychange", () => {
   // Who went on where they were is there also before they read on.
   if (at && (!posts || there.indexOf(at) > 2)) seen.at = at.dataset.post;
   fetch("/read", { method: "POST", body: new URLSearchParams(seen), keepalive: true }).catch(() => {});
-});
+}
 // Whoever opens something far down and comes back finds the page beginning there: what stood above it is not loaded again.
 document.addEventListener("click", (event) => {
   const { target } = event;
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || !target.closest("a[href]")) return;
-  history.scrollRestoration = "auto";
   const at = target.closest("#posts .part ~ .part [data-post]");
   if (!at) return;
   // What somebody has passed on has the date of its first author.
@@ -299,14 +294,11 @@ document.addEventListener("click", (event) => {
   place.delete("before");
   // With its date, for the post may be gone by then.
   place.set("from", `${post.dataset.post}/${Date.parse($("header time", post).dateTime)}`);
-  history.scrollRestoration = "manual";
-  history.replaceState(history.state, "", "?" + place);
+  replaceUrl("?" + place, { startsAtTop: true });
 });
 
 // Only a page that is looked at listens: browsers open six connections to a host, for all tabs together.
-const away = $("#away");
-const chat = $("[data-messages]");
-let events, heard;
+let away, chat, events, heard;
 function hear() {
   if (document.hidden) {
     events?.close();
@@ -337,7 +329,21 @@ async function lost() {
   events = undefined;
   setTimeout(hear, 3000);
 }
-hear();
+onPage("main", (main, signal) => {
+  posts = $("[data-live]");
+  look = posts ? newer : $("[data-thread]") ? again : $("[data-part]") && current;
+  title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
+  away = $("#away");
+  chat = $("[data-messages]");
+  hear();
+  signal.addEventListener("abort", () => {
+    tellPlace();
+    events?.close();
+    events = heard = undefined;
+    near.disconnect();
+    far.clear();
+  });
+});
 document.addEventListener("visibilitychange", hear);
 addEventListener("pagehide", () => events?.close());
 

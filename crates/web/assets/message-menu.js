@@ -2,10 +2,16 @@
 import { locale } from "./dates.js";
 import { send } from "./forms.js";
 import { copy, say, why } from "./app.js";
+import { visit } from "./navigation.js";
+import { onPage } from "./page.js";
 
 export const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const chat = find(".chat");
-const menu = /** @type {HTMLDialogElement} */ (find("#actions"));
+/** The current conversation's messages. @type {HTMLElement} */
+let chat;
+/** @type {HTMLDialogElement} */
+let menu;
+/** Its URL. */
+let base = "";
 
 /** @type {Map<string, HTMLFormElement>} */
 const forms = new Map();
@@ -14,16 +20,16 @@ const forms = new Map();
  * Posts to a path below the conversation, and returns whether that worked.
  * @param {string} path
  * @param {FormData | Record<string, string>} fields
- * @param {string} subject starts the error message
+ * @param {{subject?: string, conversation?: string}} [options] `subject` starts the error message.
  */
-export async function post(path, fields, subject = "") {
+export async function post(path, fields, { subject = "", conversation = base } = {}) {
   const body = fields instanceof FormData ? fields : new URLSearchParams(fields);
   try {
     const keepalive = body instanceof URLSearchParams && String(body).length < 30_000;
     // Each path has its own lock and key, so that the composer stays open.
     const form = forms.get(path) ?? document.createElement("form");
     forms.set(path, form);
-    const response = await send(form, body, { url: find("#send").getAttribute("action") + path, keepalive });
+    const response = await send(form, body, { url: conversation + path, keepalive });
     if (!response.ok) throw new Error(await response.text());
     if (response.headers.has("X-Warning")) say(subject + (await response.text()));
     return true;
@@ -46,8 +52,6 @@ function showTimes() {
     if (day) previous = text;
   }
 }
-showTimes();
-new MutationObserver(showTimes).observe(find("[data-part=chat]"), { childList: true });
 
 /**
  * Explains a video that this browser cannot decode. It may still play the sound.
@@ -57,9 +61,6 @@ function checkPicture(video) {
   if (video instanceof HTMLVideoElement && (video.error || video.readyState))
     video.classList.toggle("blank", video.error?.code !== MediaError.MEDIA_ERR_NETWORK && !video.videoWidth);
 }
-for (const type of ["loadedmetadata", "error"]) chat.addEventListener(type, ({ target }) => checkPicture(target), { capture: true });
-chat.querySelectorAll("video").forEach(checkPicture);
-chat.querySelector(":target")?.scrollIntoView({ block: "center" });
 
 /**
  * Sets the user's reaction, or removes it if it is this emoji already.
@@ -80,6 +81,8 @@ async function act(bubble, button) {
   const album = [...bubble.querySelectorAll("[id^=m-]"), bubble].map((one) => one.id.slice(2));
   const text = [...bubble.querySelectorAll("p")].at(-1)?.textContent ?? bubble.querySelector(".files img")?.getAttribute("alt") ?? "";
   const action = button.value;
+  // The user may open another conversation while an album is being deleted.
+  const conversation = base;
   menu.close();
   if (
     button.dataset.confirm &&
@@ -89,9 +92,9 @@ async function act(bubble, button) {
   if (action === "react") react(bubble, button.textContent ?? "");
   else if (action === "pick") (await import("./emoji.js")).choose(button, (emoji) => react(bubble, emoji));
   else if (action === "copy") await copy(text, "");
-  else if (action === "delete") for (const id of album) await post("/delete", { id });
-  else if (action === "retract") for (const id of album) await post("/change", { id, change: "delete" });
-  else if (action === "forward") location.assign(`${location.pathname}/forward?ids=${album.join("+")}`);
+  else if (action === "delete") for (const id of album) await post("/delete", { id }, { conversation });
+  else if (action === "retract") for (const id of album) await post("/change", { id, change: "delete" }, { conversation });
+  else if (action === "forward") visit(`${location.pathname}/forward?ids=${album.join("+")}`);
   else if (action === "save")
     for (const file of bubble.querySelectorAll("[data-file]")) {
       const link = document.body.appendChild(
@@ -119,11 +122,9 @@ function openMenu(bubble, anchor) {
   const fitsBelow = anchor.bottom + menu.offsetHeight + 8 <= innerHeight;
   menu.style.top = `${Math.max(8, fitsBelow ? anchor.bottom : anchor.top - menu.offsetHeight)}px`;
 }
+
 // The release of a long press must not count as a click in the menu that it has opened.
 let isHeld = false;
-for (const type of ["pointerdown", "keydown"]) menu.addEventListener(type, () => (isHeld = false));
-menu.addEventListener("close", () => (isHeld = false));
-menu.addEventListener("click", (event) => (isHeld ? event.preventDefault() : event.target === menu && menu.close()));
 
 /**
  * Links, players and selected text keep the browser's own menu.
@@ -137,35 +138,57 @@ function openMenuAt(event) {
   if (!menu.open)
     openMenu(bubble, matchMedia("(hover: none)").matches ? bubble.getBoundingClientRect() : new DOMRect(event.clientX, event.clientY));
 }
-chat.addEventListener("contextmenu", openMenuAt);
 
 // Safari on iOS sends no contextmenu event. Scrolling cancels the pointer.
 const LONG_PRESS_MS = 450;
 /** @type {number | undefined} */
 let pressTimer;
-for (const type of ["pointerdown", "pointerup", "pointercancel"]) chat.addEventListener(type, () => clearTimeout(pressTimer));
-chat.addEventListener("pointerdown", (event) => {
-  if (event.pointerType !== "touch") return;
-  pressTimer = setTimeout(() => {
-    openMenuAt(event);
-    isHeld = menu.open;
-  }, LONG_PRESS_MS);
-});
 
-chat.addEventListener("click", (event) => {
-  const target = /** @type {HTMLElement} */ (event.target);
-  const [bubble, quote] = [/** @type {HTMLElement} */ (target.closest(".bubble")), target.closest("a")];
-  if (target.matches("[data-actions]")) openMenu(bubble, target.getBoundingClientRect());
-  else if (target.matches(".emojis button")) react(bubble, target.getAttribute("value") ?? "");
-  else if (quote?.matches(".replied") && chat.querySelector(quote.hash)) {
+function watchPresses() {
+  chat.addEventListener("contextmenu", openMenuAt);
+  for (const type of ["pointerdown", "keydown"]) menu.addEventListener(type, () => (isHeld = false));
+  menu.addEventListener("close", () => (isHeld = false));
+  menu.addEventListener("click", (event) => (isHeld ? event.preventDefault() : event.target === menu && menu.close()));
+  for (const type of ["pointerdown", "pointerup", "pointercancel"]) chat.addEventListener(type, () => clearTimeout(pressTimer));
+  chat.addEventListener("pointerdown", (event) => {
+    if (event.pointerType !== "touch") return;
+    pressTimer = setTimeout(() => {
+      openMenuAt(event);
+      isHeld = menu.open;
+    }, LONG_PRESS_MS);
+  });
+}
+
+function watchButtons() {
+  chat.addEventListener("click", (event) => {
+    const target = /** @type {HTMLElement} */ (event.target);
+    const [bubble, quote] = [/** @type {HTMLElement} */ (target.closest(".bubble")), target.closest("a")];
+    if (target.matches("[data-actions]")) openMenu(bubble, target.getBoundingClientRect());
+    else if (target.matches(".emojis button")) react(bubble, target.getAttribute("value") ?? "");
+    else if (quote?.matches(".replied") && chat.querySelector(quote.hash)) {
+      event.preventDefault();
+      location.replace(quote.hash);
+    }
+  });
+
+  // The buttons that start and cancel downloads.
+  chat.addEventListener("submit", (event) => {
     event.preventDefault();
-    location.replace(quote.hash);
-  }
-});
+    const button = /** @type {HTMLButtonElement} */ (event.submitter);
+    post(`/files/${button.form?.action.split("/").pop()}`, { wanted: button.value });
+  });
+}
 
-// The buttons that start and cancel downloads.
-chat.addEventListener("submit", (event) => {
-  event.preventDefault();
-  const button = /** @type {HTMLButtonElement} */ (event.submitter);
-  post(`/files/${button.form?.action.split("/").pop()}`, { wanted: button.value });
+onPage("#send", (/** @type {HTMLFormElement} */ form, signal) => {
+  chat = find(".chat");
+  menu = /** @type {HTMLDialogElement} */ (find("#actions"));
+  base = form.action;
+  showTimes();
+  new MutationObserver(showTimes).observe(find("[data-part=chat]"), { childList: true });
+  for (const type of ["loadedmetadata", "error"]) chat.addEventListener(type, ({ target }) => checkPicture(target), { capture: true });
+  chat.querySelectorAll("video").forEach(checkPicture);
+  chat.querySelector(":target")?.scrollIntoView({ block: "center" });
+  watchPresses();
+  watchButtons();
+  signal.addEventListener("abort", () => clearTimeout(pressTimer));
 });

@@ -1,25 +1,32 @@
 // The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends, except on a touch screen; Shift+Enter adds a line.
 import { root, say, why } from "./app.js";
-import { enableSwitching } from "./inbox.js";
+import "./inbox.js";
 import { pastedFiles } from "./input.js";
 import { happened } from "./live.js";
 import "./mentions.js";
 import { find, post } from "./message-menu.js";
+import { replaceUrl } from "./navigation.js";
+import { beforeLeave, onPage } from "./page.js";
 import { showPending } from "./pending.js";
 import { clock } from "./voice-note.js";
 
 const TYPING_INTERVAL_MS = 2000;
 const DRAFT_DELAY_MS = 500;
-const form = /** @type {HTMLFormElement} */ (find("#send"));
-const input = /** @type {HTMLTextAreaElement} */ (find("#message"));
-const [picker, original] = /** @type {HTMLInputElement[]} */ ([find("#files"), find("[name=original]")]);
+/** The current conversation's composer. Nothing is queued or staged when that changes. @type {HTMLFormElement} */
+let form;
+/** @type {HTMLTextAreaElement} */
+let input;
+/** @type {HTMLInputElement} */
+let picker;
+/** @type {HTMLInputElement} */
+let original;
 
 /** @typedef {{action: string, id: string, text: string}} Context */
 /** The message that is being answered or edited. @type {Context | undefined} */
 let context;
 /** The text of the new message, which an edit sets aside. */
-let draft = input.value;
-let savedDraft = input.defaultValue;
+let draft = "";
+let savedDraft = "";
 let draftTimer = 0;
 let nextTyping = 0;
 /** One request at a time keeps the order. @type {Promise<unknown>} */
@@ -122,7 +129,7 @@ function sendFiles(replyTo, album) {
       } catch (error) {
         say(`${file.name}: ${why(error)}`);
       }
-      if (body.has("file") && (await post("/files", body, `${file.name}: `))) unstage(button);
+      if (body.has("file") && (await post("/files", body, { subject: `${file.name}: ` }))) unstage(button);
       else button.disabled = false;
     });
   }
@@ -159,7 +166,8 @@ function endRecording() {
   return file;
 }
 
-form.addEventListener("submit", async (event) => {
+/** @param {SubmitEvent} event */
+async function submit(event) {
   event.preventDefault();
   const [recording, replyTo] = [endRecording(), context?.action === "reply" ? context.id : ""];
   const text = recording ? "" : input.value.trim();
@@ -175,30 +183,26 @@ form.addEventListener("submit", async (event) => {
   sendFiles(text ? "" : replyTo, album);
   if (text) sendText({ text, reply_to: replyTo, album });
   // The live update then shows the latest page.
-  if (location.search) history.replaceState(null, "", location.pathname);
+  if (location.search) replaceUrl(location.pathname);
   find(".chat").scrollTop = 0;
-});
+}
 
-input.addEventListener("keydown", (event) => {
+/** @param {KeyboardEvent} event */
+function onKey(event) {
   if (event.key === "Escape" && context) setContext();
   if (event.key !== "Enter" || event.shiftKey || matchMedia("(pointer: coarse)").matches) return;
   event.preventDefault();
   if (input.value.trim() || staged.size) form.requestSubmit();
-});
+}
 
-input.addEventListener("input", () => {
+function onInput() {
   if (context?.action !== "edit") draft = input.value;
   clearTimeout(draftTimer);
   draftTimer = setTimeout(() => (sending = sending.then(saveDraft)), DRAFT_DELAY_MS);
   if (Date.now() < nextTyping) return;
   nextTyping = Date.now() + TYPING_INTERVAL_MS;
   fetch(`${form.action}/typing`, { method: "POST", headers: { "X-Part": "1" } }).catch(() => {});
-});
-document.addEventListener("visibilitychange", saveDraft);
-addEventListener("beforeunload", (event) => {
-  saveDraft();
-  if (hasUnsent()) event.preventDefault();
-});
+}
 
 /**
  * @param {Event} event
@@ -212,59 +216,87 @@ function stageAll(event, files) {
   picker.value = "";
   input.focus();
 }
-picker.addEventListener("change", (event) => stageAll(event, picker.files));
-document.addEventListener("paste", (event) => stageAll(event, pastedFiles(event)));
-document.addEventListener("drop", (event) => stageAll(event, event.dataTransfer?.files));
-document.addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
 
-find("#record").addEventListener("click", async ({ target }) => {
-  const button = Object.assign(/** @type {HTMLButtonElement} */ (target), { disabled: true });
+/** @param {HTMLButtonElement} button @param {AbortSignal} signal */
+async function startRecording(button, signal) {
+  button.disabled = true;
   try {
-    stopRecording = await (
-      await import("./voice.js")
-    ).record((seconds, isAtLimit) => {
+    const { record } = await import("./voice.js");
+    const stop = await record((seconds, isAtLimit) => {
+      if (signal.aborted) return;
       find("#recording span").textContent = clock(seconds);
       if (isAtLimit) say(find("#recording").dataset.limit);
     });
+    // The user has left while the browser asked for the microphone.
+    if (signal.aborted) return void stop();
+    stopRecording = stop;
     find("#recording").hidden = false;
     find("#send .submit").focus();
   } catch {
     say(form.dataset.noMicrophone);
   }
   button.disabled = false;
-});
-find("#recording button").addEventListener("click", endRecording);
-find("#stop").addEventListener("click", () => {
-  const recording = endRecording();
-  sending = sending.then(() => stageRecording(recording));
-  find("#send .submit").focus();
-});
-find("#attach").addEventListener("click", () => picker.click());
-find("#emoji").addEventListener("click", async () => (await import("./emoji.js")).pick(find("#emoji"), input));
-find("#context button").addEventListener("click", () => setContext());
-find(".chat").addEventListener("compose", (event) => setContext(/** @type {CustomEvent<Context>} */ (event).detail));
+}
 
-document.querySelector("#explained")?.addEventListener("submit", async (event) => {
-  event.preventDefault();
-  if (await post("/../explained", {})) find("#explained").remove();
-});
+/** @param {AbortSignal} signal */
+function watchFiles(signal) {
+  find("#attach").addEventListener("click", () => picker.click());
+  picker.addEventListener("change", (event) => stageAll(event, picker.files));
+  document.addEventListener("paste", (event) => stageAll(event, pastedFiles(event)), { signal });
+  document.addEventListener("drop", (event) => stageAll(event, event.dataTransfer?.files), { signal });
+  document.addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault(), { signal });
+  find("#record").addEventListener("click", () => startRecording(/** @type {HTMLButtonElement} */ (find("#record")), signal));
+  find("#recording button").addEventListener("click", endRecording);
+  find("#stop").addEventListener("click", () => {
+    const recording = endRecording();
+    sending = sending.then(() => stageRecording(recording));
+    find("#send .submit").focus();
+  });
+}
 
-new MutationObserver(forgetGoneMessage).observe(find(".chat"), { childList: true, subtree: true });
-if (savedQuote()) setContext(savedQuote());
-enableSwitching(
-  async () => {
+/** Saves the draft when the page is left, and has the browser ask before anything else is lost. @param {AbortSignal} signal */
+function guardLeaving(signal) {
+  /** @param {Event} event */
+  function onUnload(event) {
+    saveDraft();
+    if (hasUnsent()) event.preventDefault();
+  }
+  document.addEventListener("visibilitychange", saveDraft, { signal });
+  addEventListener("beforeunload", onUnload, { signal });
+  beforeLeave(async () => {
+    if (hasUnsent()) return false;
     clearTimeout(draftTimer);
-    await (sending = sending.then(saveDraft));
-    return !hasUnsent() && draft === savedDraft;
-  },
-  (text) => {
-    draft = savedDraft = text;
-    find("#pending").replaceChildren();
-    setContext(savedQuote());
-  },
-);
+    const queue = (sending = sending.then(saveDraft));
+    await queue;
+    return !hasUnsent() && draft === savedDraft && queue === sending;
+  }, signal);
+}
 
-for (const button of document.querySelectorAll("[data-script]")) button.removeAttribute("hidden");
-input.setSelectionRange(input.value.length, input.value.length);
-// On a phone, the keyboard would cover the messages.
-if (matchMedia("(hover: hover)").matches) input.focus({ preventScroll: true });
+onPage("#send", (/** @type {HTMLFormElement} */ composer, signal) => {
+  form = composer;
+  input = /** @type {HTMLTextAreaElement} */ (find("#message"));
+  [picker, original] = /** @type {HTMLInputElement[]} */ ([find("#files"), find("[name=original]")]);
+  context = undefined;
+  draft = input.value;
+  savedDraft = input.defaultValue;
+  nextTyping = 0;
+  form.addEventListener("submit", submit);
+  input.addEventListener("keydown", onKey);
+  input.addEventListener("input", onInput);
+  find("#emoji").addEventListener("click", async () => (await import("./emoji.js")).pick(find("#emoji"), input));
+  find("#context button").addEventListener("click", () => setContext());
+  find(".chat").addEventListener("compose", (event) => setContext(/** @type {CustomEvent<Context>} */ (event).detail));
+  const notice = document.querySelector("#explained");
+  notice?.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (await post("/../explained", {})) notice.remove();
+  });
+  watchFiles(signal);
+  guardLeaving(signal);
+  new MutationObserver(forgetGoneMessage).observe(find(".chat"), { childList: true, subtree: true });
+  if (savedQuote()) setContext(savedQuote());
+  for (const button of document.querySelectorAll("[data-script]")) button.removeAttribute("hidden");
+  input.setSelectionRange(input.value.length, input.value.length);
+  // On a phone, the keyboard would cover the messages.
+  if (matchMedia("(hover: hover)").matches) input.focus({ preventScroll: true });
+});

@@ -1,7 +1,8 @@
 // System notifications, their switches, and the tab title's count while the tab is in the background.
 import { root } from "./app.js";
-
 import { counted } from "./live.js";
+import { visit } from "./navigation.js";
+import { onPage } from "./page.js";
 
 const DEFAULTS = { messages: true, requests: true, replies: true, money: true, reactions: false, text: true };
 const DEBOUNCE_MS = 300;
@@ -44,8 +45,7 @@ async function announce(silently) {
     notification.onclick = () => {
       notification.close();
       focus();
-      // Leaving the page would end a call.
-      if (!document.querySelector("#call:not([hidden])")) location.assign(root + url);
+      visit(root + url);
     };
   }
 }
@@ -95,13 +95,15 @@ addEventListener("pagehide", () => {
   document.removeEventListener("visibilitychange", watch);
   background?.abort();
 });
-if (document.querySelector(".rail .badge")) announce(true);
-if (document.querySelector(".messenger, .invited")) saveNames();
-showPermission();
-document
-  .querySelector("[data-permission=default] button")
-  ?.addEventListener("click", () => Notification.requestPermission().then(showPermission));
-for (const box of /** @type {NodeListOf<HTMLInputElement>} */ (document.querySelectorAll("[data-permission] input"))) {
-  box.checked = switches()[box.value];
-  box.addEventListener("change", () => localStorage.setItem("notify", JSON.stringify({ ...switches(), [box.value]: box.checked })));
-}
+onPage("main", () => {
+  if (document.querySelector(".rail .badge")) announce(true);
+  if (document.querySelector(".messenger, .invited")) saveNames();
+  showPermission();
+  document
+    .querySelector("[data-permission=default] button")
+    ?.addEventListener("click", () => Notification.requestPermission().then(showPermission));
+  for (const box of /** @type {NodeListOf<HTMLInputElement>} */ (document.querySelectorAll("[data-permission] input"))) {
+    box.checked = switches()[box.value];
+    box.addEventListener("change", () => localStorage.setItem("notify", JSON.stringify({ ...switches(), [box.value]: box.checked })));
+  }
+});

@@ -1,30 +1,31 @@
 // The people picker. Anyone can take any name, so a form gets only an address that the user has seen.
-const input = /** @type {HTMLInputElement} */ (document.querySelector("[data-people]"));
-const list = Object.assign(document.createElement("div"), { className: "suggestions", ariaLive: "polite" });
-const options = () => [...list.querySelectorAll("button")];
+import { onPage } from "./page.js";
 
-async function suggest() {
-  const query = input.value.trim();
-  // Email addresses, phone numbers and links stay out of URLs.
-  const response =
-    /^@?[^@:+(]{1,60}$/.test(query) &&
-    !/^[\d\s-]+$/.test(query) &&
-    (await fetch(`/names?q=${encodeURIComponent(query.replace("@", ""))}`).catch(() => null));
-  const html = response && response.ok ? await response.text() : "";
-  if (query !== input.value.trim()) return;
-  list.innerHTML = html;
-  for (const option of options()) if ("elsewhere" in option.dataset && input.dataset.people !== "all") option.remove();
-}
+onPage("[data-people]", (/** @type {HTMLInputElement} */ input, signal) => {
+  const list = Object.assign(document.createElement("div"), { className: "suggestions", ariaLive: "polite" });
+  const options = () => [...list.querySelectorAll("button")];
 
-/** @param {KeyboardEvent} event */
-function move(event) {
-  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  if (!step) return;
-  event.preventDefault();
-  (options()[options().findIndex((option) => option === event.target) + step] ?? input).focus();
-}
+  async function suggest() {
+    const query = input.value.trim();
+    // Email addresses, phone numbers and links stay out of URLs.
+    const response =
+      /^@?[^@:+(]{1,60}$/.test(query) &&
+      !/^[\d\s-]+$/.test(query) &&
+      (await fetch(`/names?q=${encodeURIComponent(query.replace("@", ""))}`).catch(() => null));
+    const html = response && response.ok ? await response.text() : "";
+    if (query !== input.value.trim()) return;
+    list.innerHTML = html;
+    for (const option of options()) if ("elsewhere" in option.dataset && input.dataset.people !== "all") option.remove();
+  }
 
-if (input) {
+  /** @param {KeyboardEvent} event */
+  function move(event) {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!step) return;
+    event.preventDefault();
+    (options()[options().findIndex((option) => option === event.target) + step] ?? input).focus();
+  }
+
   input.parentElement?.after(list);
   input.addEventListener("input", suggest);
   input.addEventListener("keydown", move);
@@ -49,8 +50,6 @@ if (input) {
       // A form cannot be submitted from within its own submit event.
       else setTimeout(() => first.click());
     },
-    true,
+    { capture: true, signal },
   );
-}
-
-export {};
+});

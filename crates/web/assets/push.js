@@ -1,10 +1,10 @@
 // Subscribes this browser to alerts by Web Push.
 import { PUSH_SCOPE, saveNames } from "./alert-names.js";
 import { root } from "./app.js";
+import { onPage } from "./page.js";
 
-const form = /** @type {HTMLFormElement} */ (document.querySelector("#push"));
-
-async function subscribe() {
+/** @param {HTMLFormElement} form */
+async function subscribe(form) {
   // Browsers ask only in direct response to a click.
   await Notification.requestPermission();
   const script = `${root}/../push-worker.js?text=${encodeURIComponent(form.dataset.text ?? "")}`;
@@ -23,10 +23,14 @@ async function subscribe() {
   await saveNames();
   // Chrome protects the storage of a site that may show notifications.
   if (root) parent.navigator.storage.persist?.();
+  // The user may have left the page meanwhile.
+  if (!form.isConnected) document.body.append(Object.assign(form, { hidden: true }));
   form.submit();
 }
 
-form.hidden = !("PushManager" in globalThis);
-form
-  .querySelector("button")
-  ?.addEventListener("click", () => subscribe().catch(() => form.querySelector("[role=alert]")?.removeAttribute("hidden")));
+onPage("#push", (/** @type {HTMLFormElement} */ form) => {
+  form.hidden = !("PushManager" in globalThis);
+  form
+    .querySelector("button")
+    ?.addEventListener("click", () => subscribe(form).catch(() => form.querySelector("[role=alert]")?.removeAttribute("hidden")));
+});

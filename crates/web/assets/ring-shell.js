@@ -9,6 +9,9 @@ const OPEN_CALL = `call:${BASE.pathname}`;
 /** @type {Promise<typeof import("./call.js")> | undefined} */
 let panel;
 
+/** @type {WeakSet<Document>} */
+const attached = new WeakSet();
+
 /** Stands in for the call socket. @type {import("./call.js").Socket} */
 const socket = {
   readyState: WebSocket.OPEN,
@@ -50,6 +53,8 @@ new EventSource(new URL("states", BASE)).onmessage = ({ data }) => {
 
 /** Makes the call buttons of a page work. @param {Document} page */
 export function attach(page) {
+  if (attached.has(page)) return;
+  attached.add(page);
   allowAtFirstTap(page);
   page.addEventListener("click", ({ target }) => {
     const { call: contact, name = "", video } = /** @type {HTMLElement} */ (target).dataset;

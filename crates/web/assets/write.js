@@ -4,6 +4,8 @@ import { send as sendForm } from "./forms.js";
 import { $, all, root, say, why } from "./app.js";
 import { continuesWord, pastedFiles, typedMention, withAddresses } from "./input.js";
 import { published } from "./live.js";
+import { visit } from "./navigation.js";
+import { beforeLeave, onPage } from "./page.js";
 
 const PIECE = 4 << 20;
 
@@ -358,7 +360,7 @@ export function attach(composer, parent, signal) {
   });
   // Files may be dropped anywhere; a picture of this page that was moved a little is none.
   let lifted = false;
-  for (const kind of ["dragstart", "dragend"]) addEventListener(kind, () => (lifted = kind === "dragstart"));
+  for (const kind of ["dragstart", "dragend"]) addEventListener(kind, () => (lifted = kind === "dragstart"), { signal });
   for (const kind of ["dragenter", "dragover", "dragleave", "drop"])
     addEventListener(kind, (event) => {
       if (lifted || composer !== ($(".post .composer") ?? $("#composer")) || !event.dataTransfer.types.includes("Files")) return;
@@ -379,6 +381,10 @@ export function attach(composer, parent, signal) {
 
   // Sent here and not by the browser, so that a text that is refused stays where it is.
   let asked = false;
+  // The next page's composer would take the draft of a post that is being published.
+  let isPublished = false;
+  beforeLeave(() => !button.disabled || isPublished, signal);
+  signal.addEventListener("abort", () => all("[src]", files).forEach((picture) => URL.revokeObjectURL(picture.src)));
   composer.addEventListener("submit", async (event) => {
     event.preventDefault();
     const bare = all("[name=alt]", composer).find((alt) => !alt.value.trim());
@@ -416,7 +422,8 @@ export function attach(composer, parent, signal) {
       await moved;
       if (!here) {
         composer.inert = false;
-        return location.assign(path);
+        isPublished = true;
+        return visit(path);
       }
       composer.reset();
       thread.replaceChildren();
@@ -439,4 +446,4 @@ export function attach(composer, parent, signal) {
     if (document.activeElement === document.body) button.focus({ preventScroll: true });
   });
 }
-all("#composer").forEach((composer) => attach(composer));
+onPage("#composer", (composer, signal) => attach(composer, undefined, signal));

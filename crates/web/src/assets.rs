@@ -35,6 +35,17 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/local-time.js"),
     ),
+    ("page.js", JS, include_bytes!("../assets/page.js")),
+    (
+        "navigation.js",
+        JS,
+        include_bytes!("../assets/navigation.js"),
+    ),
+    (
+        "optimistic.js",
+        JS,
+        include_bytes!("../assets/optimistic.js"),
+    ),
     ("event.js", JS, include_bytes!("../assets/event.js")),
     ("invite.js", JS, include_bytes!("../assets/invite.js")),
     ("inbox.js", JS, include_bytes!("../assets/inbox.js")),

@@ -106,13 +106,19 @@ export function showPage(path) {
     frame.className = "loaded";
     find("main").hidden = find("#face").hidden = true;
     find("h1").textContent = "OurSpace";
-    document.title = page.title;
-    sessionStorage.setItem(LAST_PAGE, page.URL);
     frame.contentWindow?.addEventListener("click", followLink);
+    frame.contentWindow?.addEventListener("visit", () => notePage(page));
     frame.contentWindow?.focus();
-    dispatchEvent(new CustomEvent("page", { detail: page }));
+    notePage(page);
   };
   document.body.append(frame);
+}
+
+/** Called for each page, also one that the frame has swapped into the same document. @param {Document} page */
+function notePage(page) {
+  document.title = page.title;
+  sessionStorage.setItem(LAST_PAGE, page.URL);
+  dispatchEvent(new CustomEvent("page", { detail: page }));
 }
 
 /** Other sites cannot open in the frame, and downloads bypass the service worker. @param {MouseEvent} event */

@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { waitForSwaps } from "../../ourspace/tests/peers/swapping.mjs";
 import { Disk } from "../static/disk.js";
 import { Computer, folder, until } from "./native.mjs";
 
@@ -75,6 +76,7 @@ export class Phone {
     });
     this.context.setDefaultTimeout(90_000);
     this.page = await this.context.newPage();
+    waitForSwaps(this.page);
     this.page.on("pageerror", (error) => this.errors.push(error.message));
     this.page.on("console", (message) => /RuntimeError|WARN|ERROR/.test(message.text()) && this.errors.push(message.text()));
     this.devtools = await this.context.newCDPSession(this.page);

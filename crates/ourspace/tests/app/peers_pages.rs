@@ -158,6 +158,32 @@ fn conversations_happen_in_place() {
     );
 }
 
+#[test]
+fn pages_are_swapped_in_the_browser() {
+    let [ada, bea] = ["Ada", "Bea"].map(|name| {
+        let node = Node::new();
+        node.shell.run(&["profile", "--name", name]).ok();
+        node
+    });
+    for number in 1..=30 {
+        bea.post(&[&format!("Note {number}.")]);
+    }
+    crate::tox::follow_each_other(&ada, &bea);
+    crate::tox::send(&bea, &ada.account, "Are you coming?");
+    until("the message", || {
+        Guest::enter(&ada.app)
+            .page("/messages")
+            .contains("Are you coming?")
+    });
+    let job = json!({
+        "modules": peers().join("node/node_modules"),
+        "ada": ada.app,
+        "bea": bea.account,
+    });
+    let report = browse(include_str!("../peers/swaps.mjs"), &job);
+    assert_eq!(report["complaints"], json!([]));
+}
+
 mod slow {
     use super::*;
 

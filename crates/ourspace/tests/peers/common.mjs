@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { waitForSwaps } from "./swapping.mjs";
 
 export const job = JSON.parse(process.argv.at(-1));
 export const complaints = [];
@@ -18,6 +19,7 @@ export const launch = (...args) =>
 export async function open(browser, url, options) {
   const page = await (await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", ...options })).newPage();
   page.setDefaultTimeout(60_000);
+  waitForSwaps(page);
   page.on("pageerror", (error) => complaints.push(error.message));
   await page.goto(url);
   return page;

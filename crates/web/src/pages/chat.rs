@@ -243,6 +243,9 @@ fn conversation(
     let status = node.daemon().chat_status();
     let contact = request.snapshot()?.contact(peer, &status)?;
     if contact.unread > 0 && before.is_none() && node.daemon().messenger().is_some() {
+        if request.is_prefetch {
+            return Ok(StatusCode::PRECONDITION_FAILED.into_response());
+        }
         node.messages().mark_read(peer)?;
     }
     let snapshot = request.snapshot()?;

@@ -196,6 +196,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .method_not_allowed_fallback(elsewhere)
         .layer(DefaultBodyLimit::max(BODY))
         .layer(middleware::from_fn_with_state(Arc::default(), once::guard))
+        .layer(middleware::from_fn(redirect::expose))
         .layer(middleware::from_fn_with_state(
             app.auth.clone(),
             sign_in::guard,

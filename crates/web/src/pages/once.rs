@@ -13,7 +13,7 @@ use axum::{
     extract::{Request, State},
     http::{
         HeaderMap, HeaderName, Method, StatusCode,
-        header::{CONTENT_DISPOSITION, CONTENT_TYPE, LOCATION},
+        header::{CONTENT_DISPOSITION, CONTENT_TYPE},
     },
     middleware::Next,
     response::{IntoResponse as _, Response},
@@ -22,7 +22,8 @@ use ourspace_protocol::hash::sha256;
 
 use super::{
     BODY,
-    request::{CHECK, MODE, broken},
+    redirect::CHECK,
+    request::{MODE, broken},
 };
 
 const KEY: HeaderName = HeaderName::from_static("idempotency-key");
@@ -129,12 +130,7 @@ pub(super) async fn guard(
     };
     // It goes on when the connection breaks, so that the retry finds its response.
     let response = tokio::spawn(respond(slot, request, next, is_checked)).await;
-    let mut response = response.unwrap_or_else(|error| broken(&error));
-    if is_checked && response.status().is_redirection() && response.headers().contains_key(LOCATION)
-    {
-        *response.status_mut() = StatusCode::NO_CONTENT;
-    }
-    response
+    response.unwrap_or_else(|error| broken(&error))
 }
 
 async fn respond(slot: Slot, request: Request, next: Next, is_checked: bool) -> Response {

@@ -1,9 +1,28 @@
 //! Redirects that stay inside the app.
 
 use axum::{
-    http::{HeaderValue, StatusCode, header::LOCATION},
+    extract::Request,
+    http::{HeaderName, HeaderValue, StatusCode, header::LOCATION},
+    middleware::Next,
     response::{IntoResponse as _, Response},
 };
+
+/// Sent by a script that wants an error as text, and a redirect as a 204. It opens a page by sending the key again.
+pub(super) const CHECK: HeaderName = HeaderName::from_static("x-check");
+/// Sent by `navigation.js`, which wants a redirect as a 204. The value is `open`, or `prefetch` before the click.
+pub(super) const VISIT: HeaderName = HeaderName::from_static("x-visit");
+
+/// Turns a redirect into a 204 with `Location`, for the scripts that follow it themselves.
+pub(super) async fn expose(request: Request, next: Next) -> Response {
+    let headers = request.headers();
+    let is_script = headers.contains_key(CHECK) || headers.contains_key(VISIT);
+    let mut response = next.run(request).await;
+    if is_script && response.status().is_redirection() && response.headers().contains_key(LOCATION)
+    {
+        *response.status_mut() = StatusCode::NO_CONTENT;
+    }
+    response
+}
 
 /// Redirects within the app. External targets are replaced with `/`.
 pub(super) fn go(path: &str) -> Response {

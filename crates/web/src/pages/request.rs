@@ -36,6 +36,7 @@ use super::{
     composer_state::Typed,
     error::{PageError, PageResult},
     navigation::Navigation,
+    redirect::{CHECK, VISIT},
 };
 use crate::{
     ON_DESKTOP, assets,
@@ -45,8 +46,6 @@ use crate::{
     view::{Person, View},
 };
 
-/// Sent by a script that wants an error as text, and a redirect as a 204. It opens a page by sending the key again.
-pub(super) const CHECK: HeaderName = HeaderName::from_static("x-check");
 /// The unit of media quotas in forms.
 pub(super) const GIGABYTE: u64 = 1_000_000_000;
 /// Cap on the unread notification count.
@@ -68,8 +67,10 @@ pub(crate) struct PageRequest {
     pub(super) swaps: bool,
     /// Whether a script has sent a form, and shows its error.
     is_checked: bool,
-    /// Whether the browser reports a navigation rather than a background refresh.
+    /// Whether this is a navigation, by the browser or by a script, rather than a background refresh.
     pub(super) visits: bool,
+    /// Whether the user has only touched the link, and may never see the page.
+    pub(super) is_prefetch: bool,
     /// The node's current event position.
     heard: String,
     posted: Option<(ItemId, Option<MediaWarning>)>,
@@ -98,15 +99,14 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
             None => None,
         };
         let mut peers = network.iter().flat_map(|network| &network.peers);
+        let has = |name, value| parts.headers.get(name).is_some_and(|sent| sent == value);
         Ok(Self {
             app: Arc::clone(app),
             words: Locale::wanted(&parts.headers),
             swaps: parts.headers.contains_key(PART_HEADER),
             is_checked: parts.headers.contains_key(CHECK),
-            visits: parts
-                .headers
-                .get(MODE)
-                .is_some_and(|mode| mode == "navigate"),
+            visits: has(MODE, "navigate") || parts.headers.contains_key(VISIT),
+            is_prefetch: has(VISIT, "prefetch"),
             heard,
             cleared: None,
             posted,

@@ -1,0 +1,233 @@
+// Opens links by swapping the page's content (decision 0076). Whatever cannot be swapped is left to the browser.
+import { mayLeave, turnPage } from "./page.js";
+
+const MAX_REDIRECTS = 5;
+/** How long a prefetched page may be shown. */
+const PREFETCH_MS = 3000;
+/** Safari limits how often the history's state may change. */
+const SCROLL_DELAY_MS = 200;
+
+/** @typedef {{url: URL, page?: Document}} Loaded Without a page, only the browser can open the URL. */
+/** @typedef {{scroll?: number, hasPrevious?: boolean, startsAtTop?: boolean}} Entry The state of a history entry. */
+
+const html = document.documentElement;
+/** The URL of the page that is shown. After Back, the address bar is ahead of it. */
+let shown = new URL(location.href);
+/** @type {AbortController | undefined} */
+let pending;
+/** @type {{href: string, at: number, loaded: Promise<Loaded | undefined>} | undefined} */
+let prefetched;
+let scrollTimer = 0;
+/** The position in the list of conversations, which several pages share. */
+let listScroll = 0;
+let loadCount = 0;
+
+/** @param {URL | Location | HTMLAnchorElement} url */
+const isShown = (url) => url.origin === shown.origin && url.pathname === shown.pathname && url.search === shown.search;
+/** @param {Document} page */
+const isSwappable = (page) => Boolean(page.querySelector("body > .rail")) && !page.querySelector("[data-standalone]");
+/** Pages can share a document if they have the same language and version. @param {Document} page */
+const edition = (page) => page.documentElement.lang + page.querySelector("script")?.getAttribute("src");
+
+/** Whether Back or Forward has been pressed, and its page has not arrived yet. */
+export const isLeaving = () => !isShown(location);
+
+/** Changes the current page's URL. @param {string} url @param {Entry} [entry] */
+export function replaceUrl(url, entry) {
+  history.replaceState({ ...history.state, ...entry }, "", url);
+  shown = new URL(location.href);
+}
+
+/** Shows a progress bar if `work` takes long. @template Result @param {Promise<Result>} work */
+export function whileLoading(work) {
+  html.toggleAttribute("data-loading", ++loadCount > 0);
+  return work.finally(() => html.toggleAttribute("data-loading", --loadCount > 0));
+}
+
+/** The image viewer has an entry of its own, whose state is a string. */
+function saveScroll() {
+  clearTimeout(scrollTimer);
+  if (!isLeaving() && typeof history.state !== "string") history.replaceState({ ...history.state, scroll: scrollY }, "");
+}
+
+function restoreScroll() {
+  /** @type {Entry} */
+  const { scroll = 0, startsAtTop } = history.state ?? {};
+  if (startsAtTop) replaceUrl(location.href, { startsAtTop: false, scroll: 0 });
+  scrollTo(0, startsAtTop ? 0 : scroll);
+}
+
+/**
+ * Fetches a page. The node sends a redirect as a 204, since `fetch` would hide its fragment.
+ * @param {URL} url @param {"open" | "prefetch"} purpose @param {AbortSignal} [signal] @returns {Promise<Loaded>}
+ */
+async function load(url, purpose, signal) {
+  for (let count = 0; count <= MAX_REDIRECTS && url.origin === location.origin; count++) {
+    const response = await fetch(url, { headers: { "X-Visit": purpose }, signal });
+    const [next, type] = ["Location", "Content-Type"].map((name) => response.headers.get(name));
+    if (next) {
+      url = new URL(next.includes("#") ? next : next + url.hash, url);
+    } else if (type?.startsWith("text/html") && !response.headers.has("Content-Disposition")) {
+      const page = new DOMParser().parseFromString(await response.text(), "text/html");
+      return { url, page: isSwappable(page) && edition(page) === edition(document) ? page : undefined };
+    } else {
+      response.body?.cancel();
+      break;
+    }
+  }
+  return { url };
+}
+
+/** Loads the page's scripts and style sheets. A new sheet applies only once the page is shown. @param {Document} page */
+function loadAssets(page) {
+  const scripts = [...page.querySelectorAll("main script[src]")].map((script) => import(script.getAttribute("src") ?? ""));
+  const sheets = [...page.querySelectorAll("[rel=stylesheet]")].map(async (sheet) => {
+    const href = sheet.getAttribute("href") ?? "";
+    if (document.head.querySelector(`[rel=stylesheet][href="${href}"]`)) return;
+    const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href, media: "not all" });
+    await new Promise((onload, onerror) => document.head.append(Object.assign(link, { onload, onerror })));
+  });
+  return Promise.all([...scripts, ...sheets]);
+}
+
+/** @param {Document} page */
+function swap(page) {
+  for (const sheet of /** @type {NodeListOf<HTMLLinkElement>} */ (document.head.querySelectorAll("[rel=stylesheet]"))) {
+    const media = page.querySelector(`[href="${sheet.getAttribute("href")}"]`) ? "" : "not all";
+    if (sheet.media !== media) sheet.media = media;
+  }
+  // The parser has made elements of what is in `noscript`, which forms would submit.
+  for (const unused of page.querySelectorAll("noscript, script, main link")) unused.remove();
+  for (const dialog of document.querySelectorAll("dialog.zoom, dialog.emoji")) /** @type {HTMLDialogElement} */ (dialog).close();
+  document.title = page.title;
+  document.body.dataset.heard = page.body.dataset.heard;
+  if (html.dataset.look !== page.documentElement.dataset.look) html.dataset.look = page.documentElement.dataset.look ?? "";
+  for (const selector of [".rail", "main"]) document.querySelector(selector)?.replaceWith(page.querySelector(selector) ?? "");
+}
+
+/** Moves the focus to the content, which has a screen reader say the page's title. @param {HTMLElement} main */
+function announce(main) {
+  main.ariaLabel = document.title;
+  main.addEventListener("blur", () => (main.ariaLabel = null), { once: true });
+  /** @type {HTMLElement} */ (main.querySelector("[autofocus]") ?? main).focus({ preventScroll: true });
+}
+
+/** @param {URL} url @param {Document} page @param {boolean} isTraversal */
+function show(url, page, isTraversal) {
+  const main = /** @type {HTMLElement} */ (page.querySelector("main"));
+  const list = () => /** @type {HTMLElement | null} */ (document.querySelector("[data-keep-scroll]"));
+  if (list()?.offsetParent) listScroll = list()?.scrollTop ?? 0;
+  saveScroll();
+  turnPage(() => {
+    if (isTraversal) history.replaceState(history.state, "", url);
+    else if (isShown(url) && !isLeaving()) history.replaceState({ hasPrevious: history.state?.hasPrevious }, "", url);
+    else history.pushState({ hasPrevious: true }, "", url);
+    shown = url;
+    // The first frame lays out only the first screenful.
+    if (!url.hash && !history.state?.scroll) main.classList.add("arriving");
+    requestAnimationFrame(() => setTimeout(() => main.classList.remove("arriving")));
+    // Scrolling the old page needs no layout of the new one.
+    scrollTo(0, 0);
+    swap(page);
+    if (listScroll) list()?.scrollTo(0, listScroll);
+    if (url.hash) {
+      // Only a fragment navigation sets `:target`.
+      const { state } = history;
+      location.replace(url);
+      history.replaceState(state, "");
+    }
+    announce(main);
+  });
+  if (history.state?.scroll !== undefined) restoreScroll();
+  dispatchEvent(new Event("visit"));
+}
+
+/** Has the browser load a URL, even if only its fragment is new. @param {URL} url */
+function navigate(url) {
+  const isFragment = url.hash && url.href.split("#")[0] === location.href.split("#")[0];
+  location.assign(url);
+  if (isFragment) location.reload();
+}
+
+/** @param {URL} url @param {boolean} isTraversal Whether Back or Forward has already changed the address bar. */
+async function open(url, isTraversal) {
+  pending?.abort();
+  const { signal } = (pending = new AbortController());
+  const early = prefetched?.href === url.href && performance.now() - prefetched.at < PREFETCH_MS ? prefetched.loaded : undefined;
+  prefetched = undefined;
+  /** @type {Loaded} */
+  let loaded = { url };
+  let isFree = await mayLeave();
+  try {
+    if (isFree && isSwappable(document)) loaded = (await early) ?? (await load(url, "open", signal));
+    if (loaded.page) await loadAssets(loaded.page);
+  } catch {
+    // The browser's own attempt shows why the node cannot be reached.
+    loaded.page = undefined;
+  }
+  // The user may have typed on meanwhile.
+  isFree &&= signal.aborted || (await mayLeave());
+  if (signal.aborted) return;
+  if (isFree && loaded.page) return show(loaded.url, loaded.page, isTraversal);
+  if (isFree && isTraversal) return location.reload();
+  if (isTraversal) {
+    // The browser will ask, and the user may choose to stay.
+    history.pushState({ hasPrevious: true }, "", shown);
+    document.querySelector("main")?.removeAttribute("inert");
+  }
+  navigate(loaded.url);
+}
+
+/** Opens a URL, as `location.assign` does. The current page is fetched again. @param {string | URL} url */
+export const visit = (url) => whileLoading(open(new URL(url, location.href), false));
+
+/** The link to another page that a plain click would open. @param {MouseEvent} event */
+function linkOf({ target, button, ctrlKey, metaKey, shiftKey, altKey, defaultPrevented }) {
+  const link = target instanceof Element && target.closest("a[href]:not([download])");
+  if (!(link instanceof HTMLAnchorElement) || button || ctrlKey || metaKey || shiftKey || altKey || defaultPrevented) return undefined;
+  return link.target || link.origin !== location.origin || (link.hash && isShown(link)) ? undefined : link;
+}
+
+if (isSwappable(document)) {
+  // These run after the pages' own handlers.
+  addEventListener("click", (event) => {
+    const link = linkOf(event);
+    if (!link) return;
+    event.preventDefault();
+    visit(link.href);
+  });
+  addEventListener("submit", (event) => {
+    const form = /** @type {HTMLFormElement} */ (event.target);
+    if (event.defaultPrevented || (form.getAttribute("method") ?? "get") !== "get") return;
+    event.preventDefault();
+    const url = new URL(event.submitter?.getAttribute("formaction") ?? form.getAttribute("action") ?? "", location.href);
+    url.search = String(new URLSearchParams(/** @type {any} */ (new FormData(form, event.submitter))));
+    visit(url);
+  });
+  // A touch may only start a scroll, so only links whose pages have no side effects are marked for this.
+  addEventListener("pointerdown", (event) => {
+    const link = linkOf(event);
+    prefetched = undefined;
+    if (!link || !("prefetch" in link.dataset) || isShown(link)) return;
+    const loaded = load(new URL(link.href), "prefetch").then(
+      (result) => result.page && result,
+      () => undefined,
+    );
+    prefetched = { href: link.href, at: performance.now(), loaded };
+  });
+  addEventListener("popstate", () => {
+    clearTimeout(scrollTimer);
+    pending?.abort();
+    document.querySelector("main")?.toggleAttribute("inert", isLeaving());
+    if (isLeaving()) return void whileLoading(open(new URL(location.href), true));
+    if (location.hash !== shown.hash && history.state?.scroll !== undefined) restoreScroll();
+    shown = new URL(location.href);
+  });
+  addEventListener("scroll", () => {
+    clearTimeout(scrollTimer);
+    scrollTimer = setTimeout(saveScroll, SCROLL_DELAY_MS);
+  });
+  // The browser would restore the position before the content is there.
+  history.scrollRestoration = "manual";
+  if (history.state?.scroll !== undefined) restoreScroll();
+}
