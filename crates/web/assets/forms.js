@@ -117,7 +117,7 @@ export function watchForms(report) {
   addEventListener("submit", (event) => {
     const form = /** @type {HTMLFormElement} */ (event.target);
     if (event.defaultPrevented || form.getAttribute("method") !== "post") return;
-    if ("heard" in document.body.dataset) {
+    if ("heard" in document.body.dataset && !("download" in form.dataset)) {
       event.preventDefault();
       return void whileLoading(submitChecked(form, event.submitter, report)).catch(report);
     }

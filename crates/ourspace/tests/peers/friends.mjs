@@ -2,12 +2,14 @@
 // Prints {complaints} from axe.
 import assert from "node:assert/strict";
 import { complaints, inspect, job, launch } from "./tests/peers/common.mjs";
+import { waitForSwaps } from "./tests/peers/swapping.mjs";
 
 const browser = await launch();
 
 async function open(url) {
   const page = await (await browser.newContext({ reducedMotion: "reduce" })).newPage();
   page.setDefaultTimeout(60_000);
+  waitForSwaps(page);
   page.on("pageerror", (error) => complaints.push(error.message));
   await page.goto(url);
   return Object.assign(page, { go: (path) => page.goto(new URL(path, url).href) });
@@ -119,6 +121,7 @@ await bea.go(thread.slice(0, thread.lastIndexOf("/")));
 await press(bea, "Follow publicly");
 await ada.go("/friends");
 await ada.getByText("Manage").click();
+ada.once("dialog", (dialog) => dialog.accept());
 await press(ada, "Remove friend");
 await shows(ada, "You haven't added any friends yet");
 await ada.go("/");

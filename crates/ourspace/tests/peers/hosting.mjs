@@ -26,6 +26,7 @@ await inspect(user, "mirror-timeline");
 await mirror.goto(job.mirror);
 await mirror.locator("summary", { hasText: "Settings" }).first().click();
 await inspect(mirror, "mirror-users");
+mirror.once("dialog", (dialog) => dialog.accept());
 await mirror.getByRole("button", { name: "Remove" }).click();
 await mirror.getByText("0 / 250").waitFor();
 await user.fill("#text", "Still there?");

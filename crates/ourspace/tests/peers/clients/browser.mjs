@@ -2,7 +2,10 @@
 import { complaints, inspect, job, launch, open } from "../common.mjs";
 
 const browser = await launch();
-const [ada, bob] = [await open(browser, job.ada), await open(browser, job.bob)];
+// Ada signs in by the printed link, so that the shared name remembers her secret one.
+const ada = await open(browser, job.ada.replace(/\w+\.localhost/, "127.0.0.1"));
+await ada.locator(".rail").waitFor();
+const bob = await open(browser, job.bob);
 const at = (path) => ada.goto(new URL(path, job.ada).href);
 const click = (name, page = ada) => page.getByRole("button", { name, exact: true }).last().click();
 
