@@ -69,8 +69,8 @@ pub struct PeopleList {
     /// At most 100.
     pub accounts: BTreeSet<Account>,
     /// To rename a list: its name until now.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub previous_name: Option<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub previous_name: String,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -86,7 +86,7 @@ impl From<Lists> for PeopleLists {
                 .map(|(name, accounts)| PeopleList {
                     name,
                     accounts,
-                    previous_name: None,
+                    previous_name: String::new(),
                 })
                 .collect(),
         }

@@ -2,10 +2,12 @@
 // Prints {complaints} from axe.
 import assert from "node:assert/strict";
 import { complaints, inspect, job, launch } from "./tests/peers/common.mjs";
+import { waitForSwaps } from "./tests/peers/swapping.mjs";
 
 const browser = await launch();
 const page = await (await browser.newContext({ reducedMotion: "reduce" })).newPage();
 page.setDefaultTimeout(60_000);
+waitForSwaps(page);
 page.on("pageerror", (error) => complaints.push(error.message));
 
 const go = (path) => page.goto(new URL(path, job.app).href);
@@ -75,9 +77,11 @@ try {
   await page.getByRole("button", { name: "Unfollow" }).waitFor();
 
   await go("/contacts");
+  page.once("dialog", (dialog) => dialog.accept());
   await press("Delete address book");
   await page.waitForFunction(() => !document.querySelector("#remove"));
   await go("/settings/contacts");
+  page.once("dialog", (dialog) => dialog.accept());
   await press("Withdraw");
   await page.getByText("Findable by mutual contacts").waitFor({ state: "detached" });
   console.log(JSON.stringify({ complaints }));

@@ -237,8 +237,12 @@ pub(super) fn put_list(call: &ApiCall) -> Result<Answer, Problem> {
         accounts,
         previous_name,
     } = call.object()?;
-    if let Some(old) = previous_name
-        && !call.app.node.moderation().rename_list(&old, &name)?
+    if !previous_name.is_empty()
+        && !call
+            .app
+            .node
+            .moderation()
+            .rename_list(&previous_name, &name)?
     {
         return Err(Problem::refused(ourspace_node::api::LIST_NOT_RENAMED));
     }

@@ -258,7 +258,9 @@ fn restored_queue(server: &Server, mut ada: Node) {
     ada.start();
     until("the post", || is_sent(&ada));
     let shell = Shell::empty();
-    shell.run(&["restore", &server.path("backup")]).ok();
+    shell
+        .run(&["restore", &server.path("backup"), "--keep-old-device"])
+        .ok();
     let restored = without_tox(shell);
     restored.post(&["After the restore", "--also", server.network()]);
     until("the new post", || {

@@ -28,6 +28,7 @@ if (!(await popup.evaluate("Boolean(window.opener)"))) complaints.push("the popu
 await popup.close();
 await at("/settings/apps");
 await inspect(ada, "apps");
+ada.once("dialog", (dialog) => dialog.accept());
 await click("Revoke");
 await ada.getByText("Apps with access").waitFor({ state: "detached" });
 
