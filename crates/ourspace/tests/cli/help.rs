@@ -70,3 +70,12 @@ fn a_terminal_asks_whether_to_attach_a_named_file() {
         .ok();
     assert_eq!(newest(), ("photo.PNG".to_owned(), 1));
 }
+
+/// The script for zsh also lists each flag's conflicts, and so finds one that names no flag.
+#[test]
+fn completions_are_generated_for_the_packaged_shells() {
+    for name in ["bash", "fish", "zsh"] {
+        let done = Shell::empty().run(&["completions", name]);
+        assert!(done.ok().contains("keep-old-device"), "{name}");
+    }
+}

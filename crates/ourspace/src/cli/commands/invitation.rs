@@ -91,7 +91,7 @@ pub(super) struct Create {
     #[arg(long)]
     group: Option<String>,
     /// The ID or name of a community that you moderate
-    #[arg(long, value_name = "ID", conflicts_with_all = ["group", "history", "phone"])]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["group", "history"])]
     community: Option<String>,
     /// How many people it admits, up to 1000 [default: 1 for a friend, 1000 for a group]
     #[arg(long, value_name = "N")]
