@@ -135,11 +135,14 @@ onPage("main", () => {
     form.addEventListener("submit", async (event) => {
       event.preventDefault();
       const data = fieldsOf(form, event.submitter);
+      const { pathname } = location;
       try {
         const answer = await send(form, data);
-        if (!answer.ok) return showRefusal(form, answer);
-        if ("download" in form.dataset) return form.submit();
-        if ("kept" in form.dataset) localStorage.removeItem("edit:" + location.pathname);
+        if (!answer.ok) return form.isConnected ? showRefusal(form, answer) : say(await answer.text());
+        if ("download" in form.dataset) return (form.isConnected ? form : document.body.appendChild(Object.assign(form, { hidden: true }))).submit();
+        if ("kept" in form.dataset) localStorage.removeItem("edit:" + pathname);
+        // The user has gone on to another page.
+        if (!form.isConnected) return say(form.dataset.stay);
         // Loading the page again would discard what was typed into its other forms.
         edited.delete(form);
         if (form.dataset.stay && edited.size) {
