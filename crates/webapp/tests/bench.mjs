@@ -42,6 +42,60 @@ const painted = (phone, since) =>
   document.querySelector('main').hidden && !document.querySelector('#preview') ? observe() : addEventListener('page', observe, { once: true })
 })`);
 
+async function publish(ada, posts) {
+  const items = Array.from({ length: posts }, (_, number) => ({
+    id: `${number}`,
+    content_text: `Post ${number}.`,
+    date_published: new Date(Date.now() - (number + 1) * 3_600_000),
+  }));
+  await ada.pipe(JSON.stringify({ version: "https://jsonfeed.org/version/1.1", title: "Ada", items }), "import", "-");
+  await ada.run("host", "wait");
+}
+
+// From a click, without the touch that prefetches, to the first frame of the next page.
+async function clicked(phone, selector) {
+  const [start, end] = await phone.page.evaluate(async (selector) => {
+    const now = () => performance.timeOrigin + performance.now();
+    const [before, start] = [frames[0].document, now()];
+    before.querySelector(selector).click();
+    await new Promise((resolve) => addEventListener("page", resolve, { once: true }));
+    if (frames[0].document !== before) return [start - performance.timeOrigin];
+    await new Promise((resolve) =>
+      frames[0].requestAnimationFrame(() => frames[0].scheduler.postTask(resolve, { priority: "user-blocking" })),
+    );
+    return [start, now()];
+  }, selector);
+  return (end ?? (await painted(phone, "self"))) - start;
+}
+
+test("changing pages beside the last release, CPU slowed 4 times, 1000 posts", async (t) => {
+  const tour = {
+    list: "#messages",
+    conversation: "#conversations > [id^=c-]",
+    timeline: ".rail > a:nth-child(2)",
+    thread: ".post .when",
+  };
+  for (const [name, bundle] of Object.entries({ released: process.env.OURSPACE_RELEASED_WEBAPP, current: BUNDLE })) {
+    const host = Object.assign(await staticHost(t), { bundle });
+    const { ada, invite } = await club(t, host.url);
+    await publish(ada, 1000);
+    const phone = await new Phone(t).join(await invite(), "Bea");
+    await phone.sees("Post 0.");
+    for (let number = 0; number < 20; number++) await ada.run("message", "send", phone.account, `Message ${number}`);
+    await sleep(20_000);
+    const throttle = spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]);
+    t.after(() => throttle.kill());
+    const times = Object.fromEntries(Object.keys(tour).map((page) => [page, []]));
+    for (let round = 0; round <= 5; round++)
+      for (const [page, selector] of Object.entries(tour)) times[page].push(await sleep(1500).then(() => clicked(phone, selector)));
+    // The first round also loads the pages' scripts.
+    const medians = Object.entries(times).map(([page, all]) => [page, Math.round(all.slice(1).sort((a, b) => a - b)[2])]);
+    t.diagnostic(`${name}: ${JSON.stringify(Object.fromEntries(medians))}`);
+    throttle.kill();
+    await phone.kill();
+  }
+});
+
 for (const [slowdown, posts] of [
   [1, 1000],
   [4, 1000],
@@ -50,13 +104,7 @@ for (const [slowdown, posts] of [
   test(`CPU slowed ${slowdown} times, ${posts} posts`, async (t) => {
     const host = Object.assign(await staticHost(t), { bytesPerMs: 1250 });
     const { mirror, ada, invite } = await club(t, host.url);
-    const items = Array.from({ length: posts }, (_, number) => ({
-      id: `${number}`,
-      content_text: `Post ${number}.`,
-      date_published: new Date(Date.now() - (number + 1) * 3_600_000),
-    }));
-    await ada.pipe(JSON.stringify({ version: "https://jsonfeed.org/version/1.1", title: "Ada", items }), "import", "-");
-    await ada.run("host", "wait");
+    await publish(ada, posts);
     const link = await invite();
     const phone = new Phone(t);
     await phone.launch();
