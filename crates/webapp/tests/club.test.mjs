@@ -218,7 +218,8 @@ test("a phone that is closed right after reading loses no message that was shown
   await bea.launch();
   await bea.wipeAndRestore(phrase);
   await bea.go(`/messages/${ada.account}`);
-  await bea.sees("Read in a hurry");
+  // The sender's status tells a lost message from a late one.
+  await bea.sees("Read in a hurry").catch(async () => assert.fail(JSON.stringify(await ada.run("message", "list", bea.account))));
 });
 
 test("an invitation names its group, whose conversation goes on after a restore", async (t) => {
