@@ -55,6 +55,12 @@ export async function showRefusal(form, response) {
   (await import("./field-error.js")).showError(form, await response.text(), response.headers.get("X-Fields") ?? "");
 }
 
+/** @param {HTMLFormElement} form @param {URL} url @param {string} key */
+function submitNatively(form, url, key) {
+  url.searchParams.set("once", key);
+  form.setAttribute("action", url.href);
+}
+
 /**
  * Sends a form, and then shows what the browser would have shown.
  * @param {HTMLFormElement} form @param {HTMLElement | null} submitter @param {(error: unknown) => void} report
@@ -70,8 +76,9 @@ async function submitChecked(form, submitter, report) {
   if (next && page.aborted) return;
   lock(form, true);
   if (next) return visit(new URL(next, url));
-  url.searchParams.set("once", response.key);
-  document.body.appendChild(Object.assign(document.createElement("form"), { method: "post", action: url.href })).submit();
+  const replay = document.body.appendChild(Object.assign(document.createElement("form"), { method: "post" }));
+  submitNatively(replay, url, response.key);
+  replay.submit();
 }
 
 /** The question before a destructive action, below the name of what it destroys. @param {HTMLFormElement} form @param {HTMLElement | null} button */
@@ -117,11 +124,15 @@ export function watchForms(report) {
   addEventListener("submit", (event) => {
     const form = /** @type {HTMLFormElement} */ (event.target);
     if (event.defaultPrevented || form.getAttribute("method") !== "post") return;
-    if ("heard" in document.body.dataset && !("download" in form.dataset)) {
+    const isInApp = "heard" in document.body.dataset;
+    if (isInApp && !("download" in form.dataset)) {
       event.preventDefault();
       return void whileLoading(submitChecked(form, event.submitter, report)).catch(report);
     }
+    const action = form.getAttribute("action");
+    if (isInApp) submitNatively(form, actionOf(form), newKey());
     lock(form, true);
+    setTimeout(() => (action === null ? form.removeAttribute("action") : form.setAttribute("action", action)));
     setTimeout(() => lock(form, false), NATIVE_LOCK_MS);
   });
   addEventListener("pageshow", ({ persisted }) => persisted && [...document.forms].forEach((form) => lock(form, false)));
