@@ -300,6 +300,7 @@ function lead(text, player) {
     node.replaceWith(...parts);
   }
 }
+document.addEventListener("completed", ({ target }) => ready(target));
 onPage("main", (main, signal) => {
   ready(main);
   signal.addEventListener("abort", () => coming.disconnect());

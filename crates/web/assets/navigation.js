@@ -2,10 +2,13 @@
 import { mayLeave, turnPage } from "./page.js";
 
 const MAX_REDIRECTS = 5;
+const SLOW_MS = 500;
 /** How long a prefetched page may be shown. */
 const PREFETCH_MS = 3000;
 /** Safari limits how often the history's state may change. */
 const SCROLL_DELAY_MS = 200;
+/** The height of a post of one line. */
+const LEAST_POST_PIXELS = 140;
 
 /** @typedef {{url: URL, page?: Document}} Loaded Without a page, only the browser can open the URL. */
 /** @typedef {{scroll?: number, hasPrevious?: boolean, startsAtTop?: boolean}} Entry The state of a history entry. */
@@ -40,8 +43,13 @@ export function replaceUrl(url, entry) {
 
 /** Shows a progress bar if `work` takes long. @template Result @param {Promise<Result>} work */
 export function whileLoading(work) {
+  // A delayed CSS animation would have the browser draw frames meanwhile.
+  const timer = setTimeout(() => html.classList.add("slow"), SLOW_MS);
   html.toggleAttribute("data-loading", ++loadCount > 0);
-  return work.finally(() => html.toggleAttribute("data-loading", --loadCount > 0));
+  return work.finally(() => {
+    clearTimeout(timer);
+    if (!html.toggleAttribute("data-loading", --loadCount > 0)) html.classList.remove("slow");
+  });
 }
 
 /** The image viewer has an entry of its own, whose state is a string. */
@@ -102,7 +110,26 @@ function swap(page) {
   document.title = page.title;
   document.body.dataset.heard = page.body.dataset.heard;
   if (html.dataset.look !== page.documentElement.dataset.look) html.dataset.look = page.documentElement.dataset.look ?? "";
-  for (const selector of [".rail", "main"]) document.querySelector(selector)?.replaceWith(page.querySelector(selector) ?? "");
+  const items = [...page.querySelectorAll(".rail > *")];
+  document.querySelectorAll(".rail > *").forEach((item, at) => item.isEqualNode(items[at]) || item.replaceWith(items[at]));
+  document.querySelector("main")?.replaceWith(page.querySelector("main") ?? "");
+}
+
+/** Takes out the posts below the first screenful, and puts them back after the first frame. @param {HTMLElement} main */
+function postponeRest(main) {
+  const part = main.querySelector(".part");
+  const rest = [...(part?.children ?? [])].slice(Math.ceil(innerHeight / LEAST_POST_PIXELS));
+  // Without them, the link to older posts would be in view, and load those.
+  const more = main.querySelector(".part + .more");
+  if (!part || !rest.length) return;
+  for (const element of [...rest, more]) element?.remove();
+  requestAnimationFrame(() =>
+    setTimeout(() => {
+      part.append(...rest);
+      if (more) part.after(more);
+      main.dispatchEvent(new Event("completed", { bubbles: true }));
+    }),
+  );
 }
 
 /** Moves the focus to the content, which has a screen reader say the page's title. @param {HTMLElement} main */
@@ -123,9 +150,7 @@ function show(url, page, isTraversal) {
     else if (isShown(url) && !isLeaving()) history.replaceState({ hasPrevious: history.state?.hasPrevious }, "", url);
     else history.pushState({ hasPrevious: true }, "", url);
     shown = url;
-    // The first frame lays out only the first screenful.
-    if (!url.hash && !history.state?.scroll) main.classList.add("arriving");
-    requestAnimationFrame(() => setTimeout(() => main.classList.remove("arriving")));
+    if (!url.hash && !history.state?.scroll && !document.hidden) postponeRest(main);
     // Scrolling the old page needs no layout of the new one.
     scrollTo(0, 0);
     swap(page);
@@ -136,8 +161,9 @@ function show(url, page, isTraversal) {
       location.replace(url);
       history.replaceState(state, "");
     }
-    announce(main);
   });
+  // This forces a layout, so it waits until the scripts have changed the page. One of them may have set the focus.
+  if (!main.contains(document.activeElement)) announce(main);
   if (history.state?.scroll !== undefined) restoreScroll();
   dispatchEvent(new Event("visit"));
 }

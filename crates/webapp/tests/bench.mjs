@@ -52,20 +52,18 @@ async function publish(ada, posts) {
   await ada.run("host", "wait");
 }
 
-// From a click, without the touch that prefetches, to the first frame of the next page.
+// From a click, without the touch that prefetches, to the next page's first paint, and to its first frame after its scripts have run.
 async function clicked(phone, selector) {
-  const [start, end] = await phone.page.evaluate(async (selector) => {
-    const now = () => performance.timeOrigin + performance.now();
-    const [before, start] = [frames[0].document, now()];
+  const { start, ready, isSwapped } = await phone.page.evaluate(async (selector) => {
+    const [before, start] = [frames[0].document, performance.now()];
     before.querySelector(selector).click();
     await new Promise((resolve) => addEventListener("page", resolve, { once: true }));
-    if (frames[0].document !== before) return [start - performance.timeOrigin];
     await new Promise((resolve) =>
       frames[0].requestAnimationFrame(() => frames[0].scheduler.postTask(resolve, { priority: "user-blocking" })),
     );
-    return [start, now()];
+    return { start, ready: performance.now(), isSwapped: frames[0].document === before };
   }, selector);
-  return (end ?? (await painted(phone, "self"))) - start;
+  return { paint: (isSwapped ? ready : await painted(phone, "self")) - start, ready: ready - start };
 }
 
 test("changing pages beside the last release, CPU slowed 4 times, 1000 posts", async (t) => {
@@ -89,8 +87,17 @@ test("changing pages beside the last release, CPU slowed 4 times, 1000 posts", a
     for (let round = 0; round <= 5; round++)
       for (const [page, selector] of Object.entries(tour)) times[page].push(await sleep(1500).then(() => clicked(phone, selector)));
     // The first round also loads the pages' scripts.
-    const medians = Object.entries(times).map(([page, all]) => [page, Math.round(all.slice(1).sort((a, b) => a - b)[2])]);
-    t.diagnostic(`${name}: ${JSON.stringify(Object.fromEntries(medians))}`);
+    for (const kind of ["paint", "ready"]) {
+      const middle = (all) =>
+        Math.round(
+          all
+            .slice(1)
+            .map((time) => time[kind])
+            .sort((a, b) => a - b)[2],
+        );
+      const medians = Object.entries(times).map(([page, all]) => [page, middle(all)]);
+      t.diagnostic(`${name}, ${kind}: ${JSON.stringify(Object.fromEntries(medians))}`);
+    }
     throttle.kill();
     await phone.kill();
   }
