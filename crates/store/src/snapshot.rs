@@ -23,8 +23,12 @@ pub struct SnapshotFile {
 }
 
 impl Store {
-    /// Like [`snapshot`](Self::snapshot), and leaves out these settings. Disappearing messages are
-    /// always left out.
+    /// Copies the database to the new file `into`, without these settings and without disappearing
+    /// messages, and lists its volumes. Without `media`, the list is empty and the copy records no
+    /// stored files. The copy of an encrypted database has the same key.
+    ///
+    /// The volumes stay unchanged only while this store is open and nothing is published, so the
+    /// caller should hold the data directory's lock.
     ///
     /// # Errors
     /// [`StoreError`] of the database and the disk.

@@ -96,7 +96,7 @@ impl Names<'_> {
         Ok(checked)
     }
 
-    /// In the browser app, looks up and stores the name that a text is, because the blocking methods of [`Node`]
+    /// In the browser app, looks up and stores the name that a text is, because the blocking methods of `Node`
     /// know only stored names there. A name that is bound to a follow needs no lookup.
     pub async fn prefetch(self, text: &str) -> Result<(), LookupError> {
         offload!(self.0, [text], |node| node.names().prefetch(&text));

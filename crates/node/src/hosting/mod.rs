@@ -1,4 +1,4 @@
-//! Always-on mirrors (decision 0051) and phone alerts. [`server`] is a mirror-only node, and [`client`] a device that
+//! Always-on mirrors (decision 0051) and phone alerts. `server` is a mirror-only node, and `client` a device that
 //! uses one. The other modules serve both.
 //!
 //! A device sends each mirror a signed list of accounts (`protocol::host`), through `daemon::hosting` and `p2p`,

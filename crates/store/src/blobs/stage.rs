@@ -97,7 +97,7 @@ impl<'s> Stage<'s> {
         Ok(dag)
     }
 
-    /// Like [`receive`](Self::receive), but keeps received chunks as a
+    /// Starts receiving a file larger than 1 MiB, and keeps received chunks as a
     /// [`PartialFile`](crate::PartialFile) for the next call.
     ///
     /// # Errors

@@ -7,7 +7,7 @@ use crate::publishing::publish::PublishError;
 /// A random ID that the feed has never used.
 ///
 /// # Errors
-/// [`PublishError::Store`] if reading the feed fails, [`PublishError::AccountOptions`] if no
+/// [`PublishError::Store`] if reading the feed fails, [`PublishError::Refused`] if no
 /// randomness is available.
 pub fn fresh_id(feed: &dyn FeedState) -> Result<ItemId, PublishError> {
     loop {

@@ -49,7 +49,7 @@ pub fn leading_tag(text: &str) -> Option<&str> {
 /// The accounts mentioned in a text, in order and without duplicates.
 ///
 /// # Errors
-/// [`PublishError::AccountOptions`] for a mistyped address.
+/// [`PublishError::Refused`] for a mistyped address.
 pub(super) fn mentions(text: &str) -> Result<Vec<Account>, PublishError> {
     let mut accounts = Vec::new();
     if !text.contains("@0x") {

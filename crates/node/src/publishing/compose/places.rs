@@ -17,7 +17,7 @@ static UPDATING: Mutex<()> = Mutex::new(());
 /// Publishes the feed's locations (website and node addresses), replacing the previous list.
 ///
 /// # Errors
-/// [`PublishError::AccountOptions`] if they are too many or too long, or another [`PublishError`].
+/// [`PublishError::Refused`] if they are too many or too long, or another [`PublishError`].
 pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published, PublishError> {
     if places.len() > limits::LOCATIONS
         || places

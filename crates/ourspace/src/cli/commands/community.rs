@@ -44,7 +44,7 @@ enum Command {
     Create {
         /// Its name
         name: String,
-        /// Encrypt it end to end, so that only members and those with a link can read it [default]
+        /// Encrypt it end to end, so that only members and those with a link can read it (the default)
         #[arg(long)]
         private: bool,
         /// Let anyone who has its ID read it
