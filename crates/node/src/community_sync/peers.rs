@@ -11,13 +11,21 @@ use ourspace_protocol::{
         community::{Delivery, Rejection},
     },
 };
-use ourspace_store::StoreError;
+use ourspace_store::{Reader, StoreError};
 
 use crate::{
-    communities::{holders, ledger, membership::Membership, progress::HolderState},
+    communities::{
+        holders::{self, Announced},
+        ledger,
+        membership::Membership,
+        progress::HolderState,
+    },
     community_sync::Result,
     handle::Communities,
-    hosting::{HostCall, MirrorAddress, NodeAddresses, client},
+    hosting::{
+        HostCall, MirrorAddress, NodeAddresses,
+        client::{self, Host},
+    },
     identity::{Identity, device_trust},
 };
 
@@ -60,6 +68,63 @@ const MAX_MIRRORS: usize = 128;
 fn holder<'m>(all: &'m mut BTreeMap<String, Holder>, peer: &str) -> &'m mut Holder {
     all.entry(peer.to_owned())
         .or_insert_with(|| Holder::new(peer))
+}
+
+fn add_announced(all: &mut BTreeMap<String, Holder>, announced: &Announced<'_>, id: GroupId) {
+    // The browser app reaches only mirrors.
+    if !IN_BROWSER || !announced.addresses.is_empty() {
+        let holder = holder(all, announced.peer);
+        holder
+            .address
+            .reported
+            .extend_from_slice(announced.addresses);
+        holder.announcer = holder
+            .address
+            .trusted
+            .is_empty()
+            .then_some(announced.account);
+        holder.account = announced.addresses.is_empty().then_some(announced.account);
+        holder.communities.insert(id);
+    }
+}
+
+/// If an announced mirror has stopped answering, adds those that its announcer's feed lists now. The entry that
+/// announces a new one is only there.
+fn add_replacements(
+    reader: &Reader<'_>,
+    all: &mut BTreeMap<String, Holder>,
+    announced: &Announced<'_>,
+    id: GroupId,
+) -> Result<()> {
+    let known = HolderState::load(reader.private()?, announced.peer)?;
+    if announced.addresses.is_empty() || known.is_reachable || known.progress.is_empty() {
+        return Ok(());
+    }
+    let heads = reader.heads(announced.account)?;
+    let locations = heads.newest().map(|head| &head.record().locations);
+    for host in locations
+        .into_iter()
+        .flatten()
+        .filter_map(|location| Host::listed(location))
+    {
+        if host.peer != announced.peer {
+            let MirrorAddress {
+                trusted, reported, ..
+            } = host.address();
+            let holder = holder(all, &host.peer);
+            holder
+                .address
+                .reported
+                .extend(trusted.into_iter().chain(reported));
+            holder.announcer = holder
+                .address
+                .trusted
+                .is_empty()
+                .then_some(announced.account);
+            holder.communities.insert(id);
+        }
+    }
+    Ok(())
 }
 
 impl Holder {
@@ -122,21 +187,8 @@ impl Communities<'_> {
             let row = private.community(one.id)?;
             let state = row.map_or(Ok(None), |row| ledger::state(private, &row))?;
             for announced in state.as_deref().into_iter().flat_map(holders::announced) {
-                // The browser app reaches only mirrors.
-                if !IN_BROWSER || !announced.addresses.is_empty() {
-                    let holder = holder(&mut all, announced.peer);
-                    holder
-                        .address
-                        .reported
-                        .extend_from_slice(announced.addresses);
-                    holder.announcer = holder
-                        .address
-                        .trusted
-                        .is_empty()
-                        .then_some(announced.account);
-                    holder.account = announced.addresses.is_empty().then_some(announced.account);
-                    holder.communities.insert(one.id);
-                }
+                add_announced(&mut all, &announced, one.id);
+                add_replacements(&reader, &mut all, &announced, one.id)?;
             }
         }
         // A chat is at its community's mirrors. Its members' nodes are tried until it has named its own holders.

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     invitations::links::{member_of, person},
     messages::direct::second_device,
-    mirrors::hosting::{mirror, stable_mirror},
+    mirrors::hosting::{code, mirror, stable_mirror},
     nodes::{Node, until},
     owner::device,
 };
@@ -133,10 +133,26 @@ fn a_mirror_gets_a_post_from_another_while_its_own_user_is_off() {
 }
 
 #[test]
+fn a_follower_of_the_founder_finds_the_mirror_that_replaces_the_only_one() {
+    let [mut old, new] = [mirror(), mirror()];
+    let (ada, bob) = (member_of(&old, "Ada"), person("Bob"));
+    let id = &found(&ada);
+    join(&bob, &link(&ada, id));
+    post(&ada, id, "Before");
+    show(&[&bob], id, &["Before"]);
+    old.stop();
+    ada.shell.run(&["host", "add", &code(&new.shell)]).ok();
+    post(&ada, id, "After");
+    bob.follow(&ada.account, &new);
+    show(&[&bob], id, &["Before", "After"]);
+}
+
+#[test]
 fn an_author_without_a_mirror_learns_that_a_subscriber_has_the_post() {
     let [ada, bob] = ["Ada", "Bob"].map(person);
     let id = &public::found(&ada);
     join(&bob, &link(&ada, id));
+    reaches(&ada, id, "unsent", &json!(0));
     signal(&bob, "-STOP");
     post(&ada, id, "Pushed");
     // A frame in the socket's buffer is no acknowledgment.
