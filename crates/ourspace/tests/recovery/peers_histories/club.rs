@@ -16,7 +16,7 @@ pub(super) struct Club {
     /// The links that the mirror has been told to close, since it last lost data.
     pub(super) revoked: BTreeSet<String>,
     written: Texts,
-    /// What had been written when each friend first tried a link.
+    /// What had been sent when each friend first tried a link.
     preceding: BTreeMap<usize, Texts>,
     /// The friends who have used a link that was open, as far as anyone could tell them.
     joined: BTreeSet<usize>,
@@ -40,12 +40,33 @@ impl World {
         }
     }
 
+    /// The group's messages that have not left their device. They go to those who are members when they do.
+    fn waiting(&self) -> Texts {
+        let group = self.club.group.as_deref().unwrap_or_default();
+        let mut waiting = Texts::new();
+        for device in &self.devices {
+            let done = device
+                .host
+                .shell()
+                .run(&["message", "list", group, "--json"]);
+            if done.code == 0 {
+                let messages = done.json();
+                let unsent = list(&messages)
+                    .iter()
+                    .filter(|message| message["status"] == "waiting");
+                waiting.extend(unsent.map(|message| text(&message["text"]).to_owned()));
+            }
+        }
+        waiting
+    }
+
     pub(super) fn join(&mut self, friend: usize) {
         let Some((id, link)) = self.club.link.clone() else {
             return;
         };
+        let sent = &self.club.written - &self.waiting();
         let club = &mut self.club;
-        club.preceding.entry(friend).or_insert(club.written.clone());
+        club.preceding.entry(friend).or_insert(sent);
         let done = self.friends[friend]
             .shell()
             .run(&["invite", "accept", &link, "--json"]);

@@ -10,10 +10,22 @@ use crate::{
 };
 
 impl World {
+    /// A device that was restored while the first was off is not in its list yet.
+    fn first_knows_second(&self) -> bool {
+        let [first, second] = self.devices.each_ref().map(|device| device.host.shell());
+        let (known, second) = (first.json(&["device", "list"]), device(second));
+        list(&known).iter().any(|entry| entry["device"] == second)
+    }
+
     /// The first device has the account key.
     pub(super) fn renew_devices(&self) {
         let [first, second] = self.devices.each_ref().map(|one| one.host.shell());
         first.run(&["device", "renew"]).ok();
+        if !self.first_knows_second() {
+            // It was restored from the phrase, and so has the account key too.
+            second.run(&["device", "renew"]).ok();
+            return;
+        }
         let renewed = first.json(&["device", "renew", &device(second)]);
         let answer = text(&renewed["answer"]);
         second.run(&["device", "join", "--answer", answer]).ok();
@@ -33,9 +45,7 @@ impl World {
     /// All public posts that the mirror has, the markers of removals among them, must outlive the revocation.
     pub(super) fn lose(&mut self) {
         let lost = device(self.devices[1].host.shell());
-        let known = self.devices[0].host.shell().json(&["device", "list"]);
-        // A device that was restored while the first was off is not in its list yet, so the user could not revoke it.
-        if list(&known).iter().all(|one| one["device"] != lost) {
+        if !self.first_knows_second() {
             return;
         }
         self.devices[1].host.kill();
