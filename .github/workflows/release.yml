@@ -23,6 +23,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rust-src
+      - uses: mamba-org/setup-micromamba@v2
       - run: |
           cargo xtask webapp
           tar -czf ourspace-webapp.tar.gz -C target webapp

@@ -79,8 +79,8 @@ const TASKS: &[Task] = &[
     },
     Task {
         name: "webapp",
-        arguments: "",
-        about: "build the browser app in target/webapp, and print its hash",
+        arguments: "[--profile]",
+        about: "build the browser app in target/webapp, and print its hash; --profile first finds the code that loads early",
         run: webapp::run,
     },
     Task {

@@ -1,7 +1,11 @@
 //! `cargo xtask webapp`: builds the browser app as a folder of static files.
 //!
 //! With the same Rust version, the result is the same on every machine: Zig, which compiles the C code and supplies
-//! the C library, is pinned, and no path or date gets into the files.
+//! the C library, and Binaryen are pinned, and no path or date gets into the files.
+
+mod packs;
+mod references;
+mod split;
 
 use std::{
     collections::BTreeMap,
@@ -12,6 +16,7 @@ use std::{
 
 use anyhow::{Context as _, Result};
 
+use self::split::Module;
 use crate::{
     cross, no_arguments,
     peers::{Peers, Tier, debian},
@@ -37,9 +42,6 @@ const NODE_EXPORTS: [&str; 4] = [
     "ourspace_turn",
 ];
 const DECODER_EXPORTS: [&str; 2] = ["BrotliDecoderDecompress", "malloc"];
-/// Writes the size as four little-endian bytes, and then the Brotli stream.
-const COMPRESS: &str = "import brotli, sys; data = sys.stdin.buffer.read(); \
-    sys.stdout.buffer.write(len(data).to_bytes(4, 'little') + brotli.compress(data, lgwin=24))";
 const ENVIRONMENT: [(&str, &str); 7] = [
     ("RUSTC_BOOTSTRAP", "1"),
     // Tokio otherwise refuses the features that axum turns on, although nothing here uses them. A panic is a bare
@@ -63,16 +65,40 @@ const ENVIRONMENT: [(&str, &str); 7] = [
 
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
-    no_arguments(arguments)?;
+    if arguments == ["--profile"] {
+        profile()?;
+    } else {
+        no_arguments(arguments)?;
+    }
     build()?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// Builds the bundle, prints its hash, and returns its folder.
 pub(crate) fn build() -> Result<PathBuf> {
-    let out = run::target_dir()?.join("webapp");
-    let decoder = compile("brotli-decompressor", &DECODER_EXPORTS)?;
-    let module = compile("ourspace-webapp", &NODE_EXPORTS)?;
+    let [early, rest] = node_module()?.split()?;
+    let parts = [("node.bin", early), ("rest.bin", rest)];
+    assemble("webapp", &parts, packs::BEST)
+}
+
+/// Finds out which functions a newcomer's first minutes run.
+fn profile() -> Result<()> {
+    let module = node_module()?;
+    let parts = [("node.bin", module.instrument()?)];
+    let bundle = assemble("webapp-profile", &parts, packs::FAST)?;
+    let profile = tempfile::NamedTempFile::new()?;
+    succeed(in_browsers("profile.mjs", &bundle)?.env("OURSPACE_PROFILE", profile.path()))?;
+    module.record(&fs::read(profile)?)
+}
+
+fn node_module() -> Result<Module> {
+    Module::read(&compile("ourspace-webapp", &NODE_EXPORTS, true)?)
+}
+
+/// Writes a bundle with these parts of the node.
+fn assemble(folder: &str, parts: &[(&str, PathBuf)], quality: u8) -> Result<PathBuf> {
+    let out = run::target_dir()?.join(folder);
+    let decoder = compile("brotli-decompressor", &DECODER_EXPORTS, false)?;
     if out.exists() {
         fs::remove_dir_all(&out)?;
     }
@@ -91,13 +117,10 @@ pub(crate) fn build() -> Result<PathBuf> {
             .arg(decoder)
             .stdout(fs::File::create(out.join("brotli.bin"))?),
     )?;
-    succeed(
-        command("python3")
-            .env("PATH", cross::path_with_zig()?)
-            .args(["-c", COMPRESS])
-            .stdin(fs::File::open(module)?)
-            .stdout(fs::File::create(out.join("node.bin"))?),
-    )?;
+    for (name, part) in parts {
+        packs::compress(part, &out.join(name), quality)?;
+    }
+    packs::write_all(&out)?;
     let (sums, version) = write_manifest(&out)?;
     let files: BTreeMap<_, _> = sums
         .lines()
@@ -178,7 +201,11 @@ fn released() -> Result<PathBuf> {
 /// Runs the bundle's tests in real browsers, beside native nodes.
 pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
-    let released = released()?;
+    succeed(in_browsers("*.test.mjs", &bundle)?.env(RELEASED_VARIABLE, released()?))
+}
+
+/// The command that runs some scripts of the tests' folder, after it has built and installed what they need.
+fn in_browsers(scripts: &str, bundle: &Path) -> Result<Command> {
     succeed(run::cargo().args([
         "build",
         "--locked",
@@ -191,16 +218,17 @@ pub(crate) fn test() -> Result<()> {
     debian::require(debian::WEBKIT)?;
     let mut node = command("sh");
     Peers::install(Tier::Full)?.lend(&mut node)?;
-    node.args(["-c", "\"$OURSPACE_PEERS/node22/bin/node\" --test --test-concurrency=1 --test-reporter=spec crates/webapp/tests/*.test.mjs"]);
-    node.env(RELEASED_VARIABLE, released);
-    succeed(node.env("OURSPACE_WEBAPP", bundle).env(
+    node.arg("-c").arg(format!("\"$OURSPACE_PEERS/node22/bin/node\" --test --test-concurrency=1 --test-reporter=spec crates/webapp/tests/{scripts}"));
+    node.env("OURSPACE_WEBAPP", bundle);
+    node.env(
         "OURSPACE_PROGRAM",
         run::target_dir()?.join("debug/ourspace"),
-    ))
+    );
+    Ok(node)
 }
 
 /// Builds a package as a WebAssembly module.
-fn compile(package: &str, exports: &[&str]) -> Result<PathBuf> {
+fn compile(package: &str, exports: &[&str], keeps_symbols: bool) -> Result<PathBuf> {
     // In the usual folder, these settings would make Cargo rebuild the native program's dependencies.
     let folder = run::target_dir()?.join("webapp-build");
     let mut path = cross::path_with_zig()?;
@@ -229,11 +257,31 @@ fn compile(package: &str, exports: &[&str]) -> Result<PathBuf> {
     let module = folder.join(format!("{package}.wasm"));
     let mut linker = command("python-zig");
     linker.env("PATH", path)
-        .args("cc -target wasm32-wasi -mcpu=baseline+bulk_memory -mexec-model=reactor -O2 -s -Wl,-z,stack-size=4194304".split(' '))
+        .args("cc -target wasm32-wasi -mcpu=baseline+bulk_memory -mexec-model=reactor -O2 -Wl,-z,stack-size=4194304".split(' '))
+        .args((!keeps_symbols).then_some("-s"))
         .args(exports.iter().map(|name| format!("-Wl,--export={name}")))
         .arg(folder.join(TARGET).join(format!("webapp/lib{}.a", package.replace('-', "_"))));
     succeed(linker.arg("-o").arg(&module))?;
+    if keeps_symbols {
+        link_with_relocations(&mut linker)?;
+    }
     Ok(module)
+}
+
+/// `zig cc` refuses `--emit-relocs`, so this repeats the call of the linker that it prints.
+fn link_with_relocations(zig_cc: &mut Command) -> Result<()> {
+    let printed = String::from_utf8(zig_cc.env("ZIG_VERBOSE_LINK", "1").output()?.stderr)?;
+    let call = printed.lines().find(|line| line.starts_with("wasm-ld "));
+    let mut linker = command("python-zig");
+    linker.args(
+        call.context("Zig has not printed its linker's call")?
+            .split(' '),
+    );
+    succeed(
+        linker
+            .arg("--emit-relocs")
+            .env("PATH", cross::path_with_zig()?),
+    )
 }
 
 /// Lists the files with their hashes. Returns that list and its own hash.

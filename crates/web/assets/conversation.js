@@ -1,6 +1,6 @@
 // A click on a post opens its thread, and Reply opens a composer inside the post.
 import { locale } from "./dates.js";
-import { visit } from "./navigation.js";
+import { prefetch, visit } from "./navigation.js";
 import { onPage } from "./page.js";
 
 const INTERACTIVE = "a, button, summary, form, audio, video, .chapters, .menu";
@@ -66,6 +66,12 @@ document.addEventListener(
   },
   true,
 );
+
+// This runs after the listener in `navigation.js`.
+addEventListener("pointerdown", (event) => {
+  const target = /** @type {HTMLElement} */ (event.target);
+  if (!event.button && !target.closest(INTERACTIVE)) prefetch(target.closest(".quoted, [data-post]")?.querySelector("a.when") ?? undefined);
+});
 
 document.addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target instanceof Element && target.matches("[data-post]")) openThread(target);

@@ -1,7 +1,7 @@
 // What comes while a page is open stands there at once, each in its place. What one reads stays where it is:
 // browsers hold the place, and the text that is being written is not touched.
 import { $, all, ready, recount, replace, takeBack, tune } from "./app.js";
-import { isLeaving, replaceUrl, visit } from "./navigation.js";
+import { completed, isLeaving, replaceUrl, visit } from "./navigation.js";
 import { onPage, pageSignal } from "./page.js";
 
 // The current page's timeline, how it is refreshed, and its title without the count.
@@ -156,7 +156,7 @@ async function again(path = location.href) {
 }
 const current = async () => parts(await get(location.href));
 let asking = Promise.resolve();
-export const happened = () => (asking = asking.then(() => isLeaving() || look?.()).catch(() => {}));
+export const happened = () => (asking = asking.then(() => completed).then(() => isLeaving() || look?.()).catch(() => {}));
 // What is on its way is looked at again and again.
 setInterval(() => $("[data-soon]") && happened(), 2000);
 // The post that was published from here just now: nothing else is asked for.
@@ -270,7 +270,7 @@ document.addEventListener("came", ({ target }) => target.matches?.(".part") && n
 
 // Where one is, for the next visit: told when the page is left.
 addEventListener("visibilitychange", () => document.hidden && tellPlace());
-function tellPlace() {
+async function tellPlace(when) {
   const there = all("#posts [data-post]:not([data-by])");
   if (!there.length) return;
   const at = there.find((post) => post.getBoundingClientRect().bottom > 0);
@@ -278,6 +278,7 @@ function tellPlace() {
   const seen = { newest: there.reduce((one, other) => (date(other) > date(one) ? other : one)).dataset.post };
   // Who went on where they were is there also before they read on.
   if (at && (!posts || there.indexOf(at) > 2)) seen.at = at.dataset.post;
+  if (when) await when;
   fetch("/read", { method: "POST", body: new URLSearchParams(seen), keepalive: true }).catch(() => {});
 }
 // Whoever opens something far down and comes back finds the page beginning there: what stood above it is not loaded again.
@@ -335,9 +336,9 @@ onPage("main", (main, signal) => {
   title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
   away = $("#away");
   chat = $("[data-messages]");
-  hear();
+  completed.then(() => signal.aborted || hear());
   signal.addEventListener("abort", () => {
-    tellPlace();
+    tellPlace(completed);
     events?.close();
     events = heard = undefined;
     near.disconnect();

@@ -5,9 +5,10 @@ import { pastedFiles } from "./input.js";
 import { happened } from "./live.js";
 import "./mentions.js";
 import { find, post } from "./message-menu.js";
-import { replaceUrl } from "./navigation.js";
+import { completed, replaceUrl } from "./navigation.js";
 import { beforeLeave, onPage } from "./page.js";
 import { showPending } from "./pending.js";
+import { isStarting, keep, nodeDraft, started, unsent } from "./unsent.js";
 import { clock } from "./voice-note.js";
 
 const TYPING_INTERVAL_MS = 2000;
@@ -41,7 +42,34 @@ const hasUnsent = () => staged.size || stopRecording || (context?.action === "ed
 
 async function saveDraft() {
   const text = draft;
-  if (text !== savedDraft && (await post("/settings", { draft: text }))) savedDraft = text;
+  if (isStarting) keep(form.action, { draft });
+  else if (text !== savedDraft && (await post("/settings", { draft: text }))) savedDraft = text;
+}
+
+/** Puts texts before the draft, unless it has them. @param {string[]} texts */
+function restore(texts) {
+  const missing = texts.filter((text) => !draft.includes(text));
+  if (!missing.length) return;
+  draft = [...missing, draft].filter(Boolean).join("\n");
+  if (context?.action !== "edit") input.value = draft;
+}
+
+/** Takes over what was typed while the node started, and the node's own draft, which a stored page lacks. @param {AbortSignal} signal */
+async function resume(signal) {
+  const url = form.action;
+  const isStored = Boolean(form.closest("[data-stored]"));
+  restore([unsent(url).draft]);
+  if (!isStarting && !isStored && !unsent(url).draft && !unsent(url).returned.length) return;
+  if (isStarting) saveDraft();
+  for (const { text } of unsent(url).queued) showPending(text).dataset.early = "";
+  await started;
+  const known = isStored ? await nodeDraft(url).catch(() => "") : savedDraft;
+  if (signal.aborted) return;
+  savedDraft = known;
+  restore([isStored ? known : "", ...unsent(url).returned]);
+  await saveDraft();
+  if (draft === savedDraft) keep(url, { draft: "", returned: [] });
+  happened().then(() => document.querySelectorAll("#pending [data-early]").forEach((bubble) => bubble.remove()));
 }
 
 const quoteKey = () => `quote:${form.action}`;
@@ -142,6 +170,10 @@ function sendFiles(replyTo, album) {
 function sendText(fields) {
   const files = [...staged.keys()];
   const bubble = files.length ? undefined : showPending(fields.text);
+  if (bubble && isStarting) {
+    bubble.dataset.early = "";
+    return keep(form.action, { draft: "", queued: [...unsent(form.action).queued, fields] });
+  }
   sending = sending.then(async () => {
     if (!files.some((button) => staged.has(button)) && (await post("", fields))) {
       savedDraft = "";
@@ -197,6 +229,7 @@ function onKey(event) {
 
 function onInput() {
   if (context?.action !== "edit") draft = input.value;
+  if (isStarting) return void saveDraft();
   clearTimeout(draftTimer);
   draftTimer = setTimeout(() => (sending = sending.then(saveDraft)), DRAFT_DELAY_MS);
   if (Date.now() < nextTyping) return;
@@ -264,7 +297,7 @@ function guardLeaving(signal) {
   document.addEventListener("visibilitychange", saveDraft, { signal });
   addEventListener("beforeunload", onUnload, { signal });
   beforeLeave(async () => {
-    if (hasUnsent()) return false;
+    if (hasUnsent() || isStarting) return !hasUnsent();
     clearTimeout(draftTimer);
     const queue = (sending = sending.then(saveDraft));
     await queue;
@@ -294,7 +327,8 @@ onPage("#send", (/** @type {HTMLFormElement} */ composer, signal) => {
   watchFiles(signal);
   guardLeaving(signal);
   new MutationObserver(forgetGoneMessage).observe(find(".chat"), { childList: true, subtree: true });
-  if (savedQuote()) setContext(savedQuote());
+  sending = resume(signal);
+  completed.then(() => !signal.aborted && savedQuote() && setContext(savedQuote()));
   for (const button of document.querySelectorAll("[data-script]")) button.removeAttribute("hidden");
   input.setSelectionRange(input.value.length, input.value.length);
   // On a phone, the keyboard would cover the messages.

@@ -7,10 +7,12 @@ const SLOW_MS = 500;
 const PREFETCH_MS = 3000;
 /** Safari limits how often the history's state may change. */
 const SCROLL_DELAY_MS = 200;
-/** The height of a post of one line. */
-const LEAST_POST_PIXELS = 140;
+/** What the templates mark as not needed for the first frame. Users' text cannot match, because its angle brackets are escaped. */
+const LATER = /<!--later (\w+)-->.*?<!--\/\1-->/gs;
+/** `DOMParser` would make elements of this, which forms would submit. */
+const NOSCRIPT = /<noscript>.*?<\/noscript>/gs;
 
-/** @typedef {{url: URL, page?: Document}} Loaded Without a page, only the browser can open the URL. */
+/** @typedef {{url: URL, page?: Document, later?: string[]}} Loaded Without a page, only the browser can open the URL. */
 /** @typedef {{scroll?: number, hasPrevious?: boolean, startsAtTop?: boolean}} Entry The state of a history entry. */
 
 const html = document.documentElement;
@@ -18,12 +20,14 @@ const html = document.documentElement;
 let shown = new URL(location.href);
 /** @type {AbortController | undefined} */
 let pending;
-/** @type {{href: string, at: number, loaded: Promise<Loaded | undefined>} | undefined} */
+/** @type {{href: string, at: number, loaded: Promise<Loaded | undefined>, request: AbortController} | undefined} */
 let prefetched;
 let scrollTimer = 0;
 /** The position in the list of conversations, which several pages share. */
 let listScroll = 0;
 let loadCount = 0;
+/** Resolves when the current page has been painted and has all its content. @type {Promise<void>} */
+export let completed = Promise.resolve();
 
 /** @param {URL | Location | HTMLAnchorElement} url */
 const isShown = (url) => url.origin === shown.origin && url.pathname === shown.pathname && url.search === shown.search;
@@ -55,7 +59,8 @@ export function whileLoading(work) {
 /** The image viewer has an entry of its own, whose state is a string. */
 function saveScroll() {
   clearTimeout(scrollTimer);
-  if (!isLeaving() && typeof history.state !== "string") history.replaceState({ ...history.state, scroll: scrollY }, "");
+  if (isLeaving() || typeof history.state === "string" || (history.state?.scroll ?? 0) === scrollY) return;
+  history.replaceState({ ...history.state, scroll: scrollY }, "");
 }
 
 function restoreScroll() {
@@ -76,8 +81,13 @@ async function load(url, purpose, signal) {
     if (next) {
       url = new URL(next.includes("#") ? next : next + url.hash, url);
     } else if (type?.startsWith("text/html") && !response.headers.has("Content-Disposition")) {
-      const page = new DOMParser().parseFromString(await response.text(), "text/html");
-      return { url, page: isSwappable(page) && edition(page) === edition(document) ? page : undefined };
+      /** @type {string[]} */
+      const later = [];
+      const first = (await response.text())
+        .replace(NOSCRIPT, "")
+        .replace(LATER, (part) => `<template data-part-number="${later.push(part) - 1}"></template>`);
+      const page = new DOMParser().parseFromString(first, "text/html");
+      return { url, later, page: isSwappable(page) && edition(page) === edition(document) ? page : undefined };
     } else {
       response.body?.cancel();
       break;
@@ -104,8 +114,7 @@ function swap(page) {
     const media = page.querySelector(`[href="${sheet.getAttribute("href")}"]`) ? "" : "not all";
     if (sheet.media !== media) sheet.media = media;
   }
-  // The parser has made elements of what is in `noscript`, which forms would submit.
-  for (const unused of page.querySelectorAll("noscript, script, main link")) unused.remove();
+  for (const unused of page.querySelectorAll("main script, main link")) unused.remove();
   for (const dialog of document.querySelectorAll("dialog.zoom, dialog.emoji")) /** @type {HTMLDialogElement} */ (dialog).close();
   document.title = page.title;
   document.body.dataset.heard = page.body.dataset.heard;
@@ -115,22 +124,20 @@ function swap(page) {
   document.querySelector("main")?.replaceWith(page.querySelector("main") ?? "");
 }
 
-/** Takes out the posts below the first screenful, and puts them back after the first frame. @param {HTMLElement} main */
-function postponeRest(main) {
-  const part = main.querySelector(".part");
-  const rest = [...(part?.children ?? [])].slice(Math.ceil(innerHeight / LEAST_POST_PIXELS));
-  // Without them, the link to older posts would be in view, and load those.
-  const more = main.querySelector(".part + .more");
-  if (!part || !rest.length) return;
-  for (const element of [...rest, more]) element?.remove();
-  requestAnimationFrame(() =>
-    setTimeout(() => {
-      part.append(...rest);
-      if (more) part.after(more);
-      main.dispatchEvent(new Event("completed", { bubbles: true }));
-    }),
-  );
+/** Puts in the parts that `load` has left out. @param {HTMLElement} main @param {string[]} later */
+function fillIn(main, later) {
+  for (const slot of /** @type {NodeListOf<HTMLTemplateElement>} */ (main.querySelectorAll("[data-part-number]"))) {
+    slot.innerHTML = later[Number(slot.dataset.partNumber)];
+    slot.replaceWith(slot.content);
+  }
 }
+
+/** @returns {Promise<void>} */
+const painted = () =>
+  new Promise((resolve) => {
+    if (document.hidden) return resolve();
+    requestAnimationFrame(() => setTimeout(resolve));
+  });
 
 /** Moves the focus to the content, which has a screen reader say the page's title. @param {HTMLElement} main */
 function announce(main) {
@@ -139,20 +146,27 @@ function announce(main) {
   /** @type {HTMLElement} */ (main.querySelector("[autofocus]") ?? main).focus({ preventScroll: true });
 }
 
-/** @param {URL} url @param {Document} page @param {boolean} isTraversal */
-function show(url, page, isTraversal) {
+/** Shows the first screenful, and the rest after one frame. @param {Loaded} loaded @param {Document} page @param {boolean} isTraversal */
+function show({ url, later = [] }, page, isTraversal) {
   const main = /** @type {HTMLElement} */ (page.querySelector("main"));
   const list = () => /** @type {HTMLElement | null} */ (document.querySelector("[data-keep-scroll]"));
   if (list()?.offsetParent) listScroll = list()?.scrollTop ?? 0;
   saveScroll();
+  if (url.hash || listScroll || (isTraversal && history.state?.scroll)) fillIn(main, later);
+  completed = painted().then(() => {
+    if (!main.isConnected) return;
+    fillIn(main, later);
+    main.dispatchEvent(new Event("completed", { bubbles: true }));
+    // One of the scripts may have set the focus.
+    if (!main.contains(document.activeElement)) announce(main);
+  });
   turnPage(() => {
     if (isTraversal) history.replaceState(history.state, "", url);
     else if (isShown(url) && !isLeaving()) history.replaceState({ hasPrevious: history.state?.hasPrevious }, "", url);
     else history.pushState({ hasPrevious: true }, "", url);
     shown = url;
-    if (!url.hash && !history.state?.scroll && !document.hidden) postponeRest(main);
     // Scrolling the old page needs no layout of the new one.
-    scrollTo(0, 0);
+    if (scrollY) scrollTo(0, 0);
     swap(page);
     if (listScroll) list()?.scrollTo(0, listScroll);
     if (url.hash) {
@@ -162,10 +176,9 @@ function show(url, page, isTraversal) {
       history.replaceState(state, "");
     }
   });
-  // This forces a layout, so it waits until the scripts have changed the page. One of them may have set the focus.
-  if (!main.contains(document.activeElement)) announce(main);
   if (history.state?.scroll !== undefined) restoreScroll();
   dispatchEvent(new Event("visit"));
+  return completed;
 }
 
 /** Has the browser load a URL, even if only its fragment is new. @param {URL} url */
@@ -194,7 +207,12 @@ async function open(url, isTraversal) {
   // The user may have typed on meanwhile.
   isFree &&= signal.aborted || (await mayLeave());
   if (signal.aborted) return;
-  if (isFree && loaded.page) return show(loaded.url, loaded.page, isTraversal);
+  if (isFree && loaded.page) {
+    await show(loaded, loaded.page, isTraversal);
+    // A prefetch marks nothing as read, and fetches no replies.
+    if (loaded === (await early)) fetch(url, { method: "HEAD", headers: { "X-Visit": "open" } }).catch(() => {});
+    return;
+  }
   if (isFree && isTraversal) return location.reload();
   if (isTraversal) {
     // The browser will ask, and the user may choose to stay.
@@ -214,6 +232,19 @@ function linkOf({ target, button, ctrlKey, metaKey, shiftKey, altKey, defaultPre
   return link.target || link.origin !== location.origin || (link.hash && isShown(link)) ? undefined : link;
 }
 
+/** Fetches the page of a link that is being touched, if the node can render it without side effects. @param {HTMLAnchorElement | undefined} link */
+export function prefetch(link) {
+  prefetched?.request.abort();
+  prefetched = undefined;
+  if (!link || !("prefetch" in link.dataset) || isShown(link)) return;
+  const request = new AbortController();
+  const loaded = load(new URL(link.href), "prefetch", request.signal).then(
+    (result) => result.page && result,
+    () => undefined,
+  );
+  prefetched = { href: link.href, at: performance.now(), loaded, request };
+}
+
 if (isSwappable(document)) {
   // These run after the pages' own handlers.
   addEventListener("click", (event) => {
@@ -230,17 +261,9 @@ if (isSwappable(document)) {
     url.search = String(new URLSearchParams(/** @type {any} */ (new FormData(form, event.submitter))));
     visit(url);
   });
-  // A touch may only start a scroll, so only links whose pages have no side effects are marked for this.
-  addEventListener("pointerdown", (event) => {
-    const link = linkOf(event);
-    prefetched = undefined;
-    if (!link || !("prefetch" in link.dataset) || isShown(link)) return;
-    const loaded = load(new URL(link.href), "prefetch").then(
-      (result) => result.page && result,
-      () => undefined,
-    );
-    prefetched = { href: link.href, at: performance.now(), loaded };
-  });
+  addEventListener("pointerdown", (event) => prefetch(linkOf(event)));
+  // The touch has started a scroll.
+  addEventListener("pointercancel", () => prefetch(undefined));
   addEventListener("popstate", () => {
     clearTimeout(scrollTimer);
     pending?.abort();

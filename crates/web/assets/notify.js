@@ -1,7 +1,7 @@
 // System notifications, their switches, and the tab title's count while the tab is in the background.
 import { root } from "./app.js";
 import { counted } from "./live.js";
-import { visit } from "./navigation.js";
+import { completed, visit } from "./navigation.js";
 import { onPage } from "./page.js";
 
 const DEFAULTS = { messages: true, requests: true, replies: true, money: true, reactions: false, text: true };
@@ -96,9 +96,11 @@ addEventListener("pagehide", () => {
   background?.abort();
 });
 onPage("main", () => {
-  if (document.querySelector(".rail .badge")) announce(true);
-  if (document.querySelector(".messenger, .invited")) saveNames();
-  showPermission();
+  completed.then(() => {
+    if (document.querySelector(".rail .badge")) announce(true);
+    if (document.querySelector(".messenger, .invited")) saveNames();
+  });
+  if (document.querySelector("[data-permission]")) showPermission();
   document
     .querySelector("[data-permission=default] button")
     ?.addEventListener("click", () => Notification.requestPermission().then(showPermission));

@@ -15,7 +15,7 @@ onPage("#pending", (/** @type {HTMLElement} */ pending) => {
 
 /** @param {string} textContent */
 export function showPending(textContent) {
-  const bubble = Object.assign(document.createElement("div"), { className: "bubble own" });
+  const bubble = Object.assign(document.createElement("div"), { className: "bubble own", ariaBusy: "true" });
   bubble.append(Object.assign(document.createElement("p"), { dir: "auto", textContent }));
   return find("#pending").appendChild(bubble);
 }

@@ -4,7 +4,7 @@ import { send as sendForm } from "./forms.js";
 import { $, all, root, say, why } from "./app.js";
 import { continuesWord, pastedFiles, typedMention, withAddresses } from "./input.js";
 import { published } from "./live.js";
-import { visit } from "./navigation.js";
+import { completed, visit } from "./navigation.js";
 import { beforeLeave, onPage } from "./page.js";
 
 const PIECE = 4 << 20;
@@ -134,7 +134,9 @@ export function attach(composer, parent, signal) {
     if (said) grow();
     relabel();
   }
-  if (!text.defaultValue) take(saved);
+  // A stored page takes typing before this script has run.
+  const early = composer.closest("[data-stored]") && text.value !== saved.text && text.value;
+  if (!text.defaultValue) take(early ? { ...saved, text: [saved.text, early].filter(Boolean).join("\n") } : saved);
   addEventListener("storage", ({ key, newValue }) => {
     if (key !== draft) return;
     const there = stored();
@@ -202,6 +204,7 @@ export function attach(composer, parent, signal) {
     const options = Object.fromEntries(all("[data-draft]:enabled", composer).map((field) => [field.name, field.value]));
     localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value, options, then: threadTexts() }));
   }
+  if (early) keep();
   composer.addEventListener("input", () => {
     grow();
     relabel();
@@ -303,7 +306,7 @@ export function attach(composer, parent, signal) {
     setTimeout(() => move(PUBLISHED), $("[data-undo]") ? 11_000 : 0);
     await others();
   }
-  begin();
+  completed.then(begin);
 
   // The card of the first link. Fetching it tells the page's host, so that waits for Preview or for a public post.
   const card = $("[data-card]", composer);

@@ -15,11 +15,18 @@ use flate2::{Compression, write::GzEncoder};
 use ourspace_protocol::hash::sha256;
 use serde_json::json;
 
+#[cfg(not(target_family = "wasm"))]
 const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
+#[cfg(not(target_family = "wasm"))]
 const SVG: &str = "image/svg+xml";
 
+/// The browser app's service worker serves the assets, from a file of its bundle.
+#[cfg(target_family = "wasm")]
+static FILES: &[(&str, &str, &[u8])] = &[];
+
 /// Name, media type and content of each asset.
+#[cfg(not(target_family = "wasm"))]
 static FILES: &[(&str, &str, &[u8])] = &[
     ("notify.js", JS, include_bytes!("../assets/notify.js")),
     (
@@ -27,7 +34,8 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/field-error.js"),
     ),
-    #[cfg(not(target_family = "wasm"))]
+    ("stored.js", JS, include_bytes!("../assets/stored.js")),
+    ("unsent.js", JS, include_bytes!("../assets/unsent.js")),
     ("enter.js", JS, include_bytes!("../assets/enter.js")),
     ("forms.js", JS, include_bytes!("../assets/forms.js")),
     (

@@ -15,18 +15,20 @@ use jiff::Timestamp;
 use ourspace_protocol::time::Millis;
 use unic_langid::LanguageIdentifier;
 
-/// Each language's tag, native name, right-to-left flag and Fluent source.
-const LANGUAGES: [(&str, &str, bool, &str); 4] = [
-    ("en", "English", false, include_str!("../locales/en.ftl")),
-    ("de", "Deutsch", false, include_str!("../locales/de.ftl")),
-    ("es", "Español", false, include_str!("../locales/es.ftl")),
-    ("ar", "العربية", true, include_str!("../locales/ar.ftl")),
+use crate::texts::{Text, text};
+
+/// Each language's tag, native name, right-to-left flag and Fluent source. English is the fallback, and always embedded.
+const LANGUAGES: [(&str, &str, bool, Text); 4] = [
+    ("en", "English", false, || include_str!("../locales/en.ftl")),
+    ("de", "Deutsch", false, text!("crates/web/locales/de.ftl")),
+    ("es", "Español", false, text!("crates/web/locales/es.ftl")),
+    ("ar", "العربية", true, text!("crates/web/locales/ar.ftl")),
 ];
 
 struct Language {
     tag: &'static str,
     rtl: bool,
-    source: &'static str,
+    source: Text,
     texts: OnceLock<FluentBundle<FluentResource>>,
 }
 
@@ -39,7 +41,7 @@ impl Language {
             // Pages apply bidi isolation to names themselves.
             bundle.set_use_isolating(false);
             // Skip entries that fail to parse; a test checks that there are none.
-            let texts = FluentResource::try_new(self.source.to_owned());
+            let texts = FluentResource::try_new((self.source)().to_owned());
             bundle.add_resource_overriding(texts.unwrap_or_else(|(texts, _)| texts));
             bundle
         })
@@ -401,7 +403,7 @@ mod tests {
             }
         }
         let (_, _, _, english) = LANGUAGES[0];
-        let there: BTreeSet<String> = keys(english).into_keys().collect();
+        let there: BTreeSet<String> = keys(english()).into_keys().collect();
         let missing: Vec<_> = named.difference(&there).collect();
         assert!(missing.is_empty(), "named and not there: {missing:?}");
         let made = |key: &&String| {

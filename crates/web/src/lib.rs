@@ -52,6 +52,7 @@ pub mod schema;
 mod server;
 mod site;
 mod state;
+mod texts;
 mod uploads;
 mod view;
 
@@ -62,6 +63,7 @@ pub use mirror_site::MirrorSite;
 pub use router::AppRouter;
 pub use server::serve;
 pub use site::Site;
+pub use texts::TEXT_READER;
 
 /// False in the browser app. Routes that it cannot serve stay unmounted, which keeps their code out of its download.
 const ON_DESKTOP: bool = !ourspace_platform::IN_BROWSER;

@@ -32,6 +32,7 @@ pub(crate) enum Operation {
 unsafe extern "C" {
     fn begin_call(id: u32, operation: u32, handle: u32, data: *const u8, length: usize);
     fn copy_result(to: *mut u8, length: usize);
+    fn load_text(path: *const u8, length: usize) -> usize;
 }
 
 pub(crate) fn begin(id: u32, operation: Operation, handle: u32, data: &[u8]) {
@@ -39,10 +40,17 @@ pub(crate) fn begin(id: u32, operation: Operation, handle: u32, data: &[u8]) {
     unsafe { begin_call(id, operation as u32, handle, data.as_ptr(), data.len()) }
 }
 
-/// The result of the call that is being completed.
+/// The result of the call that is being completed, or of `load_text`.
 pub(crate) fn result(length: usize) -> Vec<u8> {
     let mut bytes = vec![0; length];
     // SAFETY: the worker writes at most `length` bytes.
     unsafe { copy_result(bytes.as_mut_ptr(), length) };
     bytes
+}
+
+/// A text of the bundle, by its path in the repository. This blocks until its file is downloaded.
+pub(crate) fn text(path: &str) -> String {
+    // SAFETY: the worker only reads the path.
+    let length = unsafe { load_text(path.as_ptr(), path.len()) };
+    String::from_utf8_lossy(&result(length)).into_owned()
 }

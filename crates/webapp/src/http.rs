@@ -9,7 +9,7 @@ use axum::{
     body::Body,
     http::{
         Request,
-        header::{COOKIE, HOST, SET_COOKIE},
+        header::{CONTENT_TYPE, COOKIE, HOST, SET_COOKIE},
         request::Builder,
     },
 };
@@ -17,6 +17,7 @@ use futures::TryStreamExt as _;
 use ourspace_services::error::Result;
 use ourspace_web::Key;
 use serde::Deserialize;
+use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 
 use crate::{
@@ -32,7 +33,8 @@ struct Incoming {
     headers: Vec<(String, String)>,
 }
 
-pub(crate) async fn serve(router: Router, key: Key) -> Result<()> {
+/// Serves requests, and cancels `first_page` once a page has been sent.
+pub(crate) async fn serve(router: Router, key: Key, first_page: CancellationToken) -> Result<()> {
     let own = || {
         Request::builder()
             .header(HOST, "localhost")
@@ -54,11 +56,17 @@ pub(crate) async fn serve(router: Router, key: Key) -> Result<()> {
             router.clone(),
             own().header(COOKIE, &cookie),
             incoming,
+            first_page.clone(),
         ));
     }
 }
 
-async fn respond(router: Router, mut request: Builder, incoming: Incoming) -> Result<()> {
+async fn respond(
+    router: Router,
+    mut request: Builder,
+    incoming: Incoming,
+    first_page: CancellationToken,
+) -> Result<()> {
     let Incoming {
         handle,
         method,
@@ -89,5 +97,9 @@ async fn respond(router: Router, mut request: Builder, incoming: Incoming) -> Re
         call(Operation::Write, handle.0, &chunk).await?;
     }
     notify(Operation::Finish, handle.0, &[]);
+    let kind = parts.headers.get(CONTENT_TYPE);
+    if kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/html")) {
+        first_page.cancel();
+    }
     Ok(())
 }

@@ -28,6 +28,7 @@ use ourspace_services::{
 };
 use ourspace_store::StoreError;
 use ourspace_web::{AppRouter, Hosts, Key, Site};
+use tokio_util::sync::CancellationToken;
 
 use crate::{
     ffi::Operation,
@@ -49,6 +50,7 @@ extern "C" fn ourspace_start() {
         .without_time()
         .init();
     tempfile::env::override_temp_dir(&ourspace_platform::fs::temp_dir()).ok();
+    ourspace_web::TEXT_READER.get_or_init(|| ffi::text);
     runtime::start(async {
         if let Err(error) = Box::pin(run()).await {
             worker::notify(Operation::Fail, 0, error.describe().as_bytes());
@@ -62,12 +64,13 @@ async fn run() -> Result<()> {
     let key = Key::new(random()?);
     let app = AppRouter::new(Hosts::any(), key.clone());
     // The server task first runs when there are pages to serve.
-    let server = tokio::spawn(http::serve(app.router(), key));
+    let first_page = CancellationToken::new();
+    let server = tokio::spawn(http::serve(app.router(), key, first_page.clone()));
     disk::make_room(path, Need::Open);
     let home = match Home::open_resident(path) {
         Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_))) => {
             let runner = |path: &Path| {
-                let running = Running::start(Home::open_resident(path)?)
+                let running = Running::start(Home::open_resident(path)?, None)
                     .map_err(|error| HostError::Other(error.describe()))?;
                 let node = Arc::clone(&running.node);
                 Ok((Box::new(running) as Box<dyn Send>, node))
@@ -79,7 +82,7 @@ async fn run() -> Result<()> {
         }
         opened => opened?,
     };
-    let running = Running::start(home)?;
+    let running = Running::start(home, Some(first_page))?;
     running.node.phrases().erase_unprotected_key()?;
     let site = Site::new(Arc::clone(running.node.home()), Arc::clone(&running.served))?;
     app.serve_shared(Arc::new(site), Arc::clone(&running.node));

@@ -25,7 +25,7 @@ use ourspace_services::{
     supervisor::{Service, Stage, Supervisor},
 };
 use ourspace_store::NetworkStore;
-use tokio::runtime::Handle;
+use tokio::{runtime::Handle, time::timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::{
@@ -35,6 +35,8 @@ use crate::{
 };
 
 const PREVIEW_TIMEOUT: Duration = Duration::from_secs(25);
+/// The first page may itself wait for the network.
+const FIRST_PAGE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A node that runs until this is dropped.
 pub(crate) struct Running {
@@ -44,7 +46,8 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    pub(crate) fn start(home: Home) -> Result<Self> {
+    /// With `first_page`, the network and the background checks wait for that, since they share its thread.
+    pub(crate) fn start(home: Home, first_page: Option<CancellationToken>) -> Result<Self> {
         let home = Arc::new(home);
         home.changes().set_monitored();
         let served = Arc::new(Served::new(Arc::clone(&home))?);
@@ -58,9 +61,10 @@ impl Running {
             &daemon,
             BrowserDaemon::monitor,
         ));
+        let mut supervisor = Supervisor::default();
         if !node.home().is_mirror_only()? {
+            supervisor.start(Service::new("messages", Stage::Producers, &node, messages));
             services.extend([
-                Service::new("messages", Stage::Producers, &node, messages),
                 check("account", &node, BackgroundCheck::Account),
                 check("friends", &node, BackgroundCheck::Friends),
                 check("hosts", &node, BackgroundCheck::Hosts),
@@ -69,13 +73,15 @@ impl Running {
                 check("names", &node, BackgroundCheck::Names),
             ]);
         }
-        let mut supervisor = Supervisor::default();
-        services
-            .into_iter()
-            .for_each(|service| supervisor.start(service));
         let stop = CancellationToken::new();
         let stopped = stop.clone().cancelled_owned();
         tokio::spawn(async move {
+            if let Some(answered) = first_page {
+                timeout(FIRST_PAGE_TIMEOUT, answered.cancelled()).await.ok();
+            }
+            for service in services {
+                supervisor.start(service);
+            }
             stopped.await;
             supervisor.stop(Stage::Network).await;
         });

@@ -1,6 +1,7 @@
 // Runs the WebAssembly module: its imports, and the turns of its runtime (see `src/runtime.rs`).
 import { ERRNO, Files } from "./files.js";
-import { Memory, encoder } from "./memory.js";
+import { Memory, decoder, encoder } from "./memory.js";
+import { readText } from "./parts.js";
 
 const RANDOM_BYTES = 65536;
 /** The end of the log, which explains a crash. */
@@ -8,7 +9,7 @@ const LOG_CHARACTERS = 400;
 
 /**
  * @typedef {(handle: number, data: Uint8Array<ArrayBuffer>) => unknown} Operation Its result is bytes, or is sent as JSON.
- * @typedef {{disk: import("./disk.js").Disk, quota: () => number, storage: import("./storage.js").Storage, operations: Operation[]}} Host
+ * @typedef {{disk: import("./disk.js").Disk, quota: () => number, storage: import("./storage.js").Storage, operations: Operation[], late: import("./parts.js").LateCode}} Host
  */
 
 /**
@@ -60,7 +61,7 @@ const wrap =
   };
 
 /** @param {WebAssembly.Module} module @param {Host} host */
-export async function runNode(module, { disk, quota, storage, operations }) {
+export async function runNode(module, { disk, quota, storage, operations, late }) {
   const memory = new Memory();
   let log = "";
   let timer = 0;
@@ -76,7 +77,7 @@ export async function runNode(module, { disk, quota, storage, operations }) {
         exports.ourspace_turn();
       } catch (error) {
         console.error(error);
-        throw error instanceof DOMException ? error : { problem: "crashed", cause: `${error}\n${log}` };
+        throw error instanceof DOMException || "problem" in Object(error) ? error : { problem: "crashed", cause: `${error}\n${log}` };
       }
     });
   }
@@ -109,10 +110,12 @@ export async function runNode(module, { disk, quota, storage, operations }) {
         (error) => complete(id, false, error.message),
       );
     },
+    load_text: (path, length) => (result = encoder.encode(readText(decoder.decode(memory.bytes(path, length))))).length,
     copy_result: (buffer, length) => memory.bytes(buffer, length).set(result),
   };
   const instance = await WebAssembly.instantiate(module, {
-    wasi_snapshot_preview1: Object.fromEntries(WebAssembly.Module.imports(module).map(({ name }) => [name, wrap(calls[name])])),
+    wasi_snapshot_preview1: new Proxy({}, { get: (_, name) => wrap(calls[String(name)]) }),
+    placeholder: late.placeholders,
     platform: {
       try_lock: files.tryLock,
       is_locked: files.isLocked,
@@ -123,6 +126,7 @@ export async function runNode(module, { disk, quota, storage, operations }) {
     zxcvbn: { unix_time_milliseconds_imported: () => BigInt(Date.now()) },
   });
   const exports = /** @type {import("./files.js").Calls} */ (instance.exports);
+  late.primary = instance.exports;
   memory.linear = /** @type {WebAssembly.Memory} */ (instance.exports.memory);
   turn(() => {
     exports._initialize();

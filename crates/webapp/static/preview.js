@@ -1,74 +1,91 @@
-// A copy of the top of the timeline, which the service worker puts into the shell while the node starts.
+// Copies of the timeline, the list of conversations and the last conversation, which the service worker serves while the node starts.
 //
-// It is deleted whenever the timeline may change, and made again afterward, so it does not outlast a deleted post.
-// It has no messages, and so nothing with a timer.
+// A copy is deleted whenever its page may change, and made again afterward, so it does not outlast a deleted post or message.
+// The node leaves out whatever has a timer.
 import { FOLDER, PAGES } from "./screen.js";
 
-const CACHE = "preview";
-const POSTS = 8;
+const LAST_CONVERSATION = `conversation:${FOLDER}`;
 const DEBOUNCE_MS = 1500;
-/** Requests that remove nothing from the timeline. */
-const HARMLESS = /^\/(read$|alerts|write\/|api\/v1\/uploads|messages\/\w+(\/draft|\/read|\/typing)?$)/;
+/** About one screenful. */
+const AVATARS = 10;
+/** Requests that remove nothing from a page. */
+const HARMLESS = /^\/(read$|alerts|write\/|api\/v1\/uploads|messages\/\w+(\/read|\/typing)?$)/;
 
+/** @typedef {"timeline" | "list" | "conversation"} Copy */
+/** @type {Copy[]} */
+const ALL = ["timeline", "list", "conversation"];
+/** The copies that are to be made again. @type {Set<Copy>} */
+const stale = new Set();
 let timer = 0;
-/** Counts the changes, so that a copy which one has overtaken is not stored. */
-let changes = 0;
-let isWatching = false;
+/** The worker whose changes are reported. Without one, no copy is made. @type {Worker | undefined} */
+let watched;
 
-/** The shell also calls this before the node starts, which may learn of a deletion before anyone listens. */
-export const discard = async () => (await caches.open(CACHE)).delete(FOLDER);
+/** The service worker deletes caches with this prefix when it is updated. @param {Copy} copy */
+const cacheName = (copy) => `ourspace ${FOLDER} ${copy}`;
+/** Without storage, there is no copy either. @param {Copy[]} copies */
+export const discard = (copies = ALL) => Promise.allSettled(copies.map(async (copy) => caches.delete(cacheName(copy))));
 
-/** @param {string} url @returns {Promise<string>} */
-async function dataUrl(url) {
-  const reader = new FileReader();
-  reader.readAsDataURL(await (await fetch(url)).blob());
-  return new Promise((resolve) => (reader.onloadend = () => resolve(String(reader.result))));
+/** @param {Copy} copy */
+async function save(copy) {
+  const url = { timeline: `${PAGES}/`, list: `${PAGES}/messages`, conversation: localStorage.getItem(LAST_CONVERSATION) }[copy];
+  if (!url || !watched) return;
+  // If a change overtakes this copy, it goes into a cache that has been deleted.
+  const cache = await caches.open(cacheName(copy));
+  const response = await fetch(url, { headers: { "X-Visit": "store" } });
+  // Users' text cannot match, because its quotation marks and angle brackets are escaped.
+  const html = (await response.text())
+    .replace("<main ", "<main data-stored ")
+    .replace(/<p class="read".*?<\/p>/, "")
+    // Without these, the first live update replaces every post, and so its age.
+    .replace(/ (data-heard|data-state)="[^"]*"/g, ' $1=""');
+  if (response.status !== 200 || !html.includes('class="rail"')) return;
+  const avatars = [...html.matchAll(/<img [^>]*?src="(\/[^"]*)" alt="" width="\d\d"/g)].map((match) => match[1].replaceAll("&amp;", "&"));
+  await Promise.allSettled([...new Set(avatars)].slice(0, AVATARS).map((avatar) => cache.add(avatar)));
+  await cache.put(url, new Response(html, response));
 }
 
-async function save() {
-  const before = changes;
-  const page = new DOMParser().parseFromString(await (await fetch(`${PAGES}/`)).text(), "text/html");
-  const all = (/** @type {string} */ selector) => [...page.querySelectorAll(selector)];
-  if (!page.querySelector("#posts")) return;
-  // A preload would fail before the node runs, and WebKit would reuse that failure for the real page.
-  const unwanted = "script, link, noscript, select, .player, .menu > div, #away, [data-part=mirror]";
-  for (const part of [...all(".post").slice(POSTS), ...all(unwanted)]) part.remove();
-  for (const icon of all("use")) icon.setAttribute("href", icon.getAttribute("href")?.replace(/.*\//, "") ?? "");
-  /** @type {Record<string, string>} */
-  const avatars = {};
-  for (const image of all("img")) {
-    const url = image.getAttribute("src") ?? "";
-    image.removeAttribute("srcset");
-    image.setAttribute("src", image.closest(".face, .rail") ? (avatars[url] ??= await dataUrl(url)) : "placeholder.svg");
-  }
-  const content = Object.assign(page.createElement("div"), { id: "preview", inert: true, dir: page.dir });
-  content.dataset.look = page.documentElement.dataset.look ?? "";
-  content.append(...all(".rail, main"));
-  const cache = await caches.open(CACHE);
-  if (changes === before) await cache.put(FOLDER, new Response(content.outerHTML));
-  if (changes !== before) await discard();
+/** Without a copy, the next start only shows that page later. */
+async function saveStale() {
+  for (const copy of ALL) if (stale.delete(copy)) await save(copy).catch(() => {});
 }
 
-/** Without a copy, the next start only shows the timeline later. */
-function refresh() {
-  changes++;
-  discard().catch(() => {});
+/** @param {Copy[]} copies */
+function refresh(copies) {
+  discard(copies);
+  for (const copy of copies) stale.add(copy);
   clearTimeout(timer);
-  timer = setTimeout(() => save().catch(() => {}), DEBOUNCE_MS);
+  timer = setTimeout(saveStale, DEBOUNCE_MS);
 }
 
 /** @param {{method: string, path: string}} request */
 export function noteRequest({ method, path }) {
-  if (isWatching && method !== "GET" && !HARMLESS.test(path)) refresh();
+  if (!["GET", "HEAD"].includes(method) && !HARMLESS.test(path)) refresh(ALL);
 }
 
-/** Listens to the node's events directly, since a stream through the service worker can break off. @param {Worker} worker */
-export function watchTimeline(worker) {
+/** @param {Document} page */
+export function noteConversation(page) {
+  const url = page.querySelector("#send")?.getAttribute("action");
+  if (!url || url === localStorage.getItem(LAST_CONVERSATION)) return;
+  localStorage.setItem(LAST_CONVERSATION, url);
+  refresh(["conversation"]);
+}
+
+/**
+ * Listens to the node's events directly, since a stream through the service worker can break off.
+ * @param {Worker} worker @param {() => void} onLive Called when the node has answered.
+ */
+export function watchChanges(worker, onLive) {
+  if (watched === worker) return;
+  watched = worker;
   const { port1, port2 } = new MessageChannel();
-  isWatching = true;
-  worker.postMessage({ method: "GET", path: "/live", headers: [] }, [port2]);
-  port1.onmessage = ({ data: { head, chunk } }) => {
-    if (head || (chunk && new TextDecoder().decode(chunk).includes("event:"))) refresh();
+  worker.postMessage({ method: "GET", path: "/live?messages=1", headers: [], isShell: true }, [port2]);
+  port1.onmessage = ({ data: { head, chunk, closed } }) => {
+    // A node without an account has no events.
+    if (closed && watched === worker) watched = undefined;
+    const events = chunk ? new TextDecoder().decode(chunk) : "";
+    if (head) onLive();
+    if (head || closed || /event: ?(feed|alerts)/.test(events)) refresh(ALL);
+    else if (events.includes("event:")) refresh(["list", "conversation"]);
     if (chunk) port1.postMessage(true);
   };
 }

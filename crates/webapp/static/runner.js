@@ -1,6 +1,6 @@
 // Runs the node's worker in one tab at a time, through the freezes and failures of a phone's browser.
-import { noteRequest, watchTimeline } from "./preview.js";
-import { FOLDER, show } from "./screen.js";
+import { discard, noteRequest, watchChanges } from "./preview.js";
+import { FOLDER, noteLive, show } from "./screen.js";
 import { text } from "./strings.js";
 
 const LAST_RECOVERY = `recovery:${FOLDER}`;
@@ -15,6 +15,8 @@ const WAKING_MS = 1000;
 
 /** @type {Worker | undefined} */
 let worker;
+/** A worker that compiles the node while the shell still waits for its locks. @type {Worker | undefined} */
+let prepared;
 /** The name of a lock by which the worker recognizes this tab. */
 let tab = "";
 let hasStopped = false;
@@ -58,6 +60,7 @@ export async function erase() {
   show(text("loading"), [], "", true);
   worker?.terminate();
   worker = undefined;
+  await discard();
   await (await import("./storage.js")).eraseFile();
 }
 
@@ -74,7 +77,7 @@ function lock(name, options) {
 
 /** Makes this the tab that runs the node. One that was opened in the background waits until it is shown. */
 export async function takeOver() {
-  await lock((tab = crypto.randomUUID()), {});
+  await lock((tab ||= crypto.randomUUID()), {});
   if (await lock(`ourspace:${FOLDER}`, { ifAvailable: true })) return;
   await visible();
   await lock(`ourspace:${FOLDER}`, { steal: true });
@@ -90,16 +93,33 @@ export function forward({ data, ports }) {
 /** Starts what needs an account. */
 export function noteAccount() {
   hasAccount = true;
-  if (worker) watchTimeline(worker);
+  if (worker) watchChanges(worker, noteLive);
+}
+
+/** Downloads and compiles what the first pages did not need. */
+export function complete() {
+  navigator.serviceWorker.controller?.postMessage("complete");
+  worker?.postMessage("complete");
+}
+
+function newWorker() {
+  const created = new Worker("worker.js", { type: "module", name: (tab ||= crypto.randomUUID()) });
+  created.onerror = ({ message }) => stop({ cause: message });
+  created.onmessage = ({ data }) => stop(data);
+  return created;
+}
+
+/** The worker leaves the storage alone until its first message. */
+export function prepare() {
+  if (navigator.serviceWorker.controller) prepared = newWorker();
 }
 
 function startWorker() {
   if (hasStopped) return;
-  worker = new Worker("worker.js", { type: "module", name: tab });
-  worker.onerror = ({ message }) => stop({ cause: message });
-  worker.onmessage = ({ data }) => stop(data);
+  worker = prepared ?? newWorker();
+  prepared = undefined;
   worker.postMessage(document.visibilityState);
-  if (hasAccount) watchTimeline(worker);
+  if (hasAccount) watchChanges(worker, noteLive);
 }
 
 /** iOS ends the browser's network process under an app in the background, and a database connection reports that at once. */
@@ -121,6 +141,7 @@ export function run() {
     lastBeat = Date.now();
   }
   startWorker();
+  navigator.serviceWorker.controller?.postMessage("release");
   watchNetworkProcess();
   setInterval(beat, HEARTBEAT_MS);
   document.addEventListener("visibilitychange", beat);

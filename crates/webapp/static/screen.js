@@ -12,6 +12,9 @@ const STALL_MS = 30_000;
 let stallTimer = 0;
 /** Whether the node has stopped, so that nothing may replace the message that says why. */
 let isFinal = false;
+let isLive = false;
+/** The frame, once it has a page. @type {HTMLIFrameElement | undefined} */
+let filled;
 
 /** @param {string} selector */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
@@ -34,11 +37,10 @@ for (const type of ["resize", "scroll"])
 export const button = (key, onclick, className = "button quiet") =>
   Object.assign(document.createElement("button"), { className, textContent: text(key), onclick });
 
-function hidePreview() {
-  clearTimeout(stallTimer);
-  document.querySelector("#preview")?.remove();
-  document.body.className = "plain";
-  find("main").hidden = false;
+/** @param {boolean} isShown Otherwise the shell's own screen shows. */
+function showFrame(isShown) {
+  document.querySelector("iframe")?.classList.toggle("loaded", isShown);
+  find("main").hidden = isShown;
 }
 
 /**
@@ -49,7 +51,8 @@ export function show(message, choices = [], cause = "", final = false) {
   return new Promise((resolve) => {
     if (isFinal) return;
     isFinal = final;
-    hidePreview();
+    clearTimeout(stallTimer);
+    showFrame(false);
     // A page saves its draft when it is left. Without the service worker, that would go to the web host.
     const page = final && document.querySelector("iframe")?.contentDocument?.defaultView;
     if (page) page.fetch = () => new Promise(() => {});
@@ -74,44 +77,61 @@ function startProgress(fraction) {
   if (fraction === undefined) find("progress").removeAttribute("value");
   else find("progress").setAttribute("value", String(fraction));
   stallTimer = setTimeout(() => {
-    hidePreview();
+    showFrame(false);
     find("#status").textContent = text("slow");
     find("#choices").replaceChildren(button("retry", () => location.reload()));
   }, STALL_MS);
 }
 
-/** Shows that the app is starting. The copy from `preview.js` stays instead, if the first page will be the timeline. */
+/** Shows that the app is starting. A frame with the stored timeline stays instead, if that will be the first page. */
 export function showStart(hasAccount = false) {
   const opensTimeline = sessionStorage.getItem(LAST_PAGE)?.endsWith(`${PAGES}/`) ?? true;
-  if (hasAccount && opensTimeline && document.querySelector("#preview")) startProgress();
+  if (hasAccount && opensTimeline && document.querySelector("iframe")) startProgress();
   else showProgress(text("loading"));
+}
+
+/** A stored page no longer waits for the node. */
+export function noteLive() {
+  isLive = true;
+  if (!filled?.isConnected) return;
+  clearTimeout(stallTimer);
+  showFrame(true);
 }
 
 /** Shows a page of the app; by default, the last one of this tab. @param {string} [path] */
 export function showPage(path) {
   if (isFinal) return;
-  if (find("progress").hidden || document.querySelector("iframe")) showProgress(text("loading"));
-  const frame = Object.assign(document.createElement("iframe"), {
-    title: "OurSpace",
-    src: path ? PAGES + path : (sessionStorage.getItem(LAST_PAGE) ?? `${PAGES}/`),
-  });
+  const stored = !path && document.querySelector("iframe");
+  if (!stored && (find("progress").hidden || document.querySelector("iframe"))) showProgress(text("loading"));
+  const src = path ? PAGES + path : (sessionStorage.getItem(LAST_PAGE) ?? `${PAGES}/`);
+  const frame = stored || Object.assign(document.createElement("iframe"), { title: "OurSpace", src });
   // A page that crashes the node is not opened again.
   sessionStorage.removeItem(LAST_PAGE);
-  frame.onload = () => {
-    const page = frame.contentDocument;
-    // Without the service worker, the frame gets the web host's error page or the browser's.
-    const isOwn = page?.URL.includes(PAGES) && (page.querySelector("#said") || /^(image|audio|video)/.test(page.contentType));
-    if (!page || !isOwn) return show(text("lost"), ["retry"]).then(() => location.reload());
-    hidePreview();
-    frame.className = "loaded";
-    find("main").hidden = find("#face").hidden = true;
-    find("h1").textContent = "OurSpace";
-    frame.contentWindow?.addEventListener("click", followLink);
-    frame.contentWindow?.addEventListener("visit", () => notePage(page));
-    frame.contentWindow?.focus();
-    notePage(page);
-  };
-  document.body.append(frame);
+  for (const type of ["load", "usable"]) frame.addEventListener(type, () => adopt(frame));
+  if (!stored) document.body.append(frame);
+  else if (frame.contentDocument?.querySelector("#said")) adopt(frame);
+}
+
+/** @type {WeakSet<Document>} */
+const adopted = new WeakSet();
+
+/** Takes over the frame's new document. @param {HTMLIFrameElement} frame */
+function adopt(frame) {
+  const page = frame.contentDocument;
+  // Without the service worker, the frame gets the web host's error page or the browser's.
+  const isOwn = page?.URL.includes(PAGES) && (page.querySelector("#said") || /^(image|audio|video)/.test(page.contentType));
+  if (!page || !isOwn) return void show(text("lost"), ["retry"]).then(() => location.reload());
+  if (adopted.has(page)) return;
+  adopted.add(page);
+  filled = frame;
+  if (isLive || !page.querySelector("[data-stored]")) clearTimeout(stallTimer);
+  showFrame(true);
+  find("#face").hidden = true;
+  find("h1").textContent = "OurSpace";
+  frame.contentWindow?.addEventListener("click", followLink);
+  frame.contentWindow?.addEventListener("visit", () => notePage(page));
+  if (!page.hasFocus()) frame.contentWindow?.focus();
+  notePage(page);
 }
 
 /** Called for each page, also one that the frame has swapped into the same document. @param {Document} page */

@@ -9,27 +9,59 @@ const VERSION = "";
 const serviceWorker = /** @type {any} */ (self);
 const FOLDER = new URL(".", location.href);
 const PAGES = `${FOLDER.pathname}_`;
+const ASSETS = `/assets/${VERSION.slice(0, 12)}/`;
 const CACHE_PREFIX = `ourspace ${FOLDER.pathname} `;
-/** The pages' styles, scripts and default avatars, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
-const assets = new Map();
+/** What a first visit downloads only after its first page, or when the node asks for it. */
+const LATE = /^(rest|help|\w\w)\.bin$/;
+/** @type {Map<string, Promise<void>>} */
+const downloads = new Map();
+/** The pages' styles and scripts, by their paths in the repository. @type {Promise<Record<string, string>> | undefined} */
+let assets;
+/** The default avatars, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
+const faces = new Map();
+/** Whether a shell has been served and no node has answered since, so that the copies from `preview.js` stand in. */
+let isStarting = false;
+/** Until a shell runs the node, the frames that show a copy, and their requests. @type {{frames: Set<string>, requests: (() => void)[]} | undefined} */
+let held;
 /** Ends each unfinished response. Those of a node that is gone would hold up an update. @type {Set<() => void>} */
 const unfinished = new Set();
 
-serviceWorker.oninstall = (/** @type {any} */ event) => event.waitUntil(Promise.all(Object.keys(FILES).map(bundled)));
+serviceWorker.oninstall = (/** @type {any} */ event) => {
+  // An update takes over only when it is complete.
+  const names = Object.keys(FILES).filter((name) => serviceWorker.registration.active || !LATE.test(name));
+  event.waitUntil(Promise.all(names.map(bundled)));
+};
 serviceWorker.onactivate = (/** @type {any} */ event) => event.waitUntil(activate());
-serviceWorker.onmessage = (/** @type {MessageEvent} */ { data }) => {
+serviceWorker.onmessage = (/** @type {any} */ event) => {
+  const { data } = event;
+  if (data === "complete")
+    event.waitUntil(
+      Promise.allSettled(
+        Object.keys(FILES)
+          .filter((name) => LATE.test(name))
+          .map(bundled),
+      ),
+    );
+  if (data === "release") release();
   if (data === "update") serviceWorker.skipWaiting();
   if (data === "reset") for (const abort of unfinished) abort();
   if (data === "claim") serviceWorker.clients.claim();
 };
 serviceWorker.onfetch = (/** @type {any} */ event) => {
-  const response = route(event.request);
+  const response = route(event);
   if (response) event.respondWith(response);
 };
 
 async function activate() {
   for (const name of await caches.keys()) if (name.startsWith(CACHE_PREFIX) && name !== CACHE_PREFIX + VERSION) await caches.delete(name);
+  // Release 0.5.0 kept a copy of the timeline here.
+  await caches.delete("preview");
   await serviceWorker.clients.claim();
+}
+
+function release() {
+  for (const proceed of held?.requests ?? []) proceed();
+  held = undefined;
 }
 
 /** A file of the bundle. The hashes keep a half-finished upload from mixing two versions. @param {string} name @returns {Promise<Response>} */
@@ -37,26 +69,49 @@ async function bundled(name) {
   const cache = await caches.open(CACHE_PREFIX + VERSION);
   const cached = await cache.match(name);
   if (cached) return cached;
-  const download = await verified(name);
-  // Not every host compresses WebAssembly, so the build does.
-  const body =
-    name === "node.bin"
-      ? await decompress(download)
-      : name === "brotli.bin"
-        ? download.body?.pipeThrough(new DecompressionStream("gzip"))
-        : download.body;
-  await cache.put(
-    name,
-    new Response(body, {
-      headers: { "Content-Type": name.endsWith(".bin") ? "application/wasm" : (download.headers.get("Content-Type") ?? "") },
-    }),
-  );
+  if (!downloads.has(name))
+    downloads.set(
+      name,
+      store(cache, name).finally(() => downloads.delete(name)),
+    );
+  await downloads.get(name);
   return /** @type {Promise<Response>} */ (cache.match(name));
 }
 
-/** Downloads a file, and reports the progress of the node's. The `integrity` option would hide that. @param {string} name */
-async function verified(name) {
-  const response = await fetch(name, { cache: "no-cache" });
+/** @param {Cache} cache @param {string} name */
+async function store(cache, name) {
+  // Not every host compresses what it serves, so the build does.
+  const isPacked = name.endsWith(".bin");
+  // The shell has just loaded some of the other files.
+  const download = await (isPacked ? verified(name) : verified(name, "force-cache").catch(() => verified(name)));
+  const body =
+    name === "brotli.bin"
+      ? download.body?.pipeThrough(new DecompressionStream("gzip"))
+      : isPacked
+        ? await decompress(download)
+        : download.body;
+  const type = isPacked ? "application/wasm" : (download.headers.get("Content-Type") ?? "");
+  await cache.put(name, new Response(body, { headers: { "Content-Type": type } }));
+}
+
+/** One of the pages' styles, scripts or icons. @param {string} name @param {boolean} isVersioned Whether its URL changes with the bundle. */
+async function asset(name, isVersioned) {
+  assets ??= bundled("assets.bin").then((pack) => pack.json());
+  const texts = await assets.catch((error) => {
+    assets = undefined;
+    throw error;
+  });
+  const text = texts[`crates/web/assets/${name}`];
+  if (text === undefined && !Object.hasOwn(FILES, name)) return new Response(null, { status: 404 });
+  const type = `text/${name.endsWith(".css") ? "css" : "javascript"}; charset=utf-8`;
+  const { body, headers } = text === undefined ? await bundled(name) : new Response(text, { headers: { "Content-Type": type } });
+  // Otherwise each page would load and parse the icons again.
+  return new Response(body, { headers: [...headers, ["Cache-Control", isVersioned ? "max-age=31536000, immutable" : "no-cache"]] });
+}
+
+/** Downloads a file, and reports the progress of the node's. The `integrity` option would hide that. @param {string} name @param {RequestCache} cache */
+async function verified(name, cache = "no-cache") {
+  const response = await fetch(name, { cache });
   const size = Number(response.headers.get("Content-Length"));
   const progress = new BroadcastChannel(`download:${FOLDER.pathname}`);
   let received = 0;
@@ -68,8 +123,10 @@ async function verified(name) {
   });
   const bytes = await new Response(response.body?.pipeThrough(counter)).arrayBuffer().finally(() => progress.close());
   const digest = [...new Uint8Array(await crypto.subtle.digest("SHA-256", bytes))];
-  if (digest.map((byte) => byte.toString(16).padStart(2, "0")).join("") !== FILES[name]) throw new Error(`${name} has the wrong hash`);
-  return new Response(bytes, { headers: response.headers });
+  if (digest.map((byte) => byte.toString(16).padStart(2, "0")).join("") === FILES[name]) return new Response(bytes, response);
+  // The host may have a newer version, which then takes over at the next start.
+  if (LATE.test(name)) await serviceWorker.registration.update();
+  throw new Error(`${name} has the wrong hash`);
 }
 
 /** Decodes a size and a Brotli stream, which Chrome's `DecompressionStream` cannot. @param {Response} download */
@@ -85,12 +142,15 @@ async function decompress(download) {
   const input = malloc(packed.length);
   const output = malloc(size);
   new Uint8Array(memory.buffer, input).set(packed);
-  if (BrotliDecoderDecompress(packed.length - 4, input + 4, input, output) !== 1) throw new Error("could not decompress the node");
+  if (BrotliDecoderDecompress(packed.length - 4, input + 4, input, output) !== 1) throw new Error("could not decompress a file");
   return new Uint8Array(memory.buffer, output, size);
 }
 
-/** @param {Request} request */
-function route(request) {
+/** @typedef {{request: Request, clientId: string, resultingClientId: string}} FetchEvent */
+
+/** @param {FetchEvent} event */
+function route(event) {
+  const { request } = event;
   const url = new URL(request.url);
   if (url.origin !== FOLDER.origin) return undefined;
   const name = url.pathname.slice(FOLDER.pathname.length);
@@ -100,33 +160,47 @@ function route(request) {
   // This is the app's CSRF protection: a tab gets only the shell, and only the app may navigate its frame.
   if (request.destination === "document") return isPage ? Response.redirect(FOLDER, 303) : name ? undefined : shell(url);
   if (request.mode === "navigate" && !(isPage && request.referrer.startsWith(FOLDER.href))) return Response.error();
-  return respond(request, url.pathname.slice(isPage ? PAGES.length : 0) + url.search).catch(() => Response.error());
+  return respond(event, url.pathname.slice(isPage ? PAGES.length : 0) + url.search).catch(() => Response.error());
 }
 
-/** The shell, with the copy of the timeline from `preview.js`, which thus shows before any script has loaded. @param {URL} url */
+/** @param {string} url */
+const copyOf = (url) => caches.match(url, { ignoreVary: true }).catch(() => undefined);
+
+/** The shell, with a frame for the stored timeline, which thus shows before any script has loaded. @param {URL} url */
 async function shell(url) {
-  const page = await bundled("index.html");
-  const copy = await caches.match(FOLDER.href, { cacheName: "preview" }).then(
-    (one) => one?.text(),
-    () => undefined,
-  );
+  isStarting = true;
+  const [page, timeline] = await Promise.all([bundled("index.html"), copyOf(`${PAGES}/`)]);
   // An alert opens another page.
-  if (!copy || url.hash.startsWith("#/")) return page;
-  const html = (await page.text())
-    .replace("<html", `<html data-look="${copy.match(/ data-look="(\w*)"/)?.[1] ?? ""}"`)
-    .replace(/<body class="plain">\s*<main>/, "<body><main hidden>")
-    .replace("</body>", () => `${copy}</body>`);
+  if (!timeline || url.hash.startsWith("#/")) return page;
+  held ??= { frames: new Set(), requests: [] };
+  const html = (await page.text()).replace("<main>", `<iframe title="OurSpace" class="loaded" src="${PAGES}/"></iframe><main hidden>`);
   return new Response(html, { headers: { "Content-Type": "text/html" } });
+}
+
+/** The stored copy of a page that is being opened, or of an avatar on it. @param {FetchEvent} event */
+async function standIn({ request, resultingClientId }) {
+  const isOpened =
+    request.mode === "navigate" || /open|prefetch/.test(request.headers.get("X-Visit") ?? "") || request.destination === "image";
+  const copy = isStarting && isOpened && request.method === "GET" && (await copyOf(request.url));
+  if (copy && resultingClientId) held?.frames.add(resultingClientId);
+  return copy;
 }
 
 /** @param {string} path */
 const mounted = (path) => (/^\/(?!\/)/.test(path) && !path.startsWith(`${PAGES}/`) ? PAGES + path : path);
 
-/** @param {Request} request @param {string} path */
-async function respond(request, path) {
-  const asset = assets.get(path);
-  if (asset) return new Response(asset.body, asset);
+/** @param {FetchEvent} event @param {string} path */
+async function respond(event, path) {
+  const { request } = event;
+  const name = path.match(/^\/assets\/\w+\/(.+)/)?.[1];
+  if (name) return asset(name, path.startsWith(ASSETS));
+  const face = faces.get(path);
+  if (face) return new Response(face.body, face);
+  const copy = await standIn(event);
+  if (copy) return copy;
+  if (held?.frames.has(event.clientId)) await new Promise((resolve) => held?.requests.push(() => resolve(undefined)));
   const { status, headers, body } = await forward(request, path);
+  isStarting = false;
   const target = headers.get("Location");
   if (target) headers.set("Location", mounted(target));
   headers.set(
@@ -139,16 +213,16 @@ async function respond(request, path) {
       ? Response.redirect(new URL(mounted(target), request.url), status)
       : new Response(null, { status, headers });
   }
-  if (status === 200 && /^\/(assets|face)\//.test(path)) {
-    assets.set(path, { body: await new Response(body).arrayBuffer(), headers });
-    return respond(request, path);
+  if (status === 200 && request.method === "GET" && path.startsWith("/face/")) {
+    faces.set(path, { body: await new Response(body).arrayBuffer(), headers });
+    return respond(event, path);
   }
   if (!headers.get("Content-Type")?.startsWith("text/html") || headers.has("Content-Disposition"))
     return new Response(body, { status, headers });
   // Users' text cannot match, because its quotation marks are escaped.
   const html = (await new Response(body).text()).replace(
     /( (?:href|src|action|formaction)=")([^"]*)/g,
-    (_, start, value) => start + mounted(value),
+    (_, start, value) => start + mounted(value.replace(/^\/assets\/\w+\//, ASSETS)),
   );
   headers.delete("Content-Length");
   return new Response(html, { status, headers });

@@ -1,8 +1,9 @@
 // The one top-level page. It owns the worker, which a navigation would end, and shows the app in a frame.
-import { discard as discardPreview } from "./preview.js";
-import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
-import { FOLDER, PAGES, find, showPage, showStart } from "./screen.js";
+import { discard as discardPreview, noteConversation } from "./preview.js";
+import { complete, erase, forward, noteAccount, prepare, run, stop, takeOver } from "./runner.js";
+import { FOLDER, PAGES, find, showPage, showProgress, showStart } from "./screen.js";
 import { normalize } from "./short-link.js";
+import { text } from "./strings.js";
 import { watchAlerts } from "./tapped-alert.js";
 import { DEVICE_LINK, checkBrowser, openShortLink, resumeJoin, takeLink, welcome } from "./welcome.js";
 
@@ -15,12 +16,16 @@ const ALERT_PAGE = /^\/(alerts|messages(\/\w+)?)?$/;
 const UPDATE_TIMEOUT_MS = 5000;
 
 /** The key of the message about what this browser lacks. */
-async function obstacle() {
+function lackingFeature() {
   if (!isSecureContext || top !== self) return "insecure";
   if (typeof WebAssembly === "undefined") return "noWasm";
   if (!navigator.locks || typeof DecompressionStream === "undefined" || !CSS.supports("selector(:has(a))")) return "outdated";
-  const directory = await navigator.storage?.getDirectory?.().catch(() => undefined);
-  return directory && navigator.serviceWorker ? undefined : "noStorage";
+  return navigator.serviceWorker ? undefined : "noStorage";
+}
+
+/** The same, including storage that is refused. */
+async function obstacle() {
+  return lackingFeature() ?? ((await navigator.storage?.getDirectory?.().catch(() => undefined)) ? undefined : "noStorage");
 }
 
 /** Waits until the service worker has the whole bundle, and controls this page. */
@@ -39,6 +44,9 @@ async function update() {
   navigator.serviceWorker.controller?.postMessage("reset");
   const registration = await navigator.serviceWorker.getRegistration();
   if (!registration?.waiting || !navigator.serviceWorker.controller) return;
+  // The requests of a stored page would keep the old service worker alive.
+  showProgress(text("loading"));
+  navigator.serviceWorker.controller.postMessage("release");
   registration.waiting.postMessage("update");
   navigator.serviceWorker.oncontrollerchange = () => location.reload();
   await new Promise((resolve) => setTimeout(resolve, UPDATE_TIMEOUT_MS));
@@ -88,6 +96,13 @@ async function attachCalls(event) {
   if (script) (await import(PAGES + script)).attach(page);
 }
 
+/** A download that has broken off continues when the connection or the user is back. */
+function completeBundle() {
+  complete();
+  addEventListener("online", complete);
+  document.addEventListener("visibilitychange", () => document.hidden || complete());
+}
+
 /** Takes the page of an alert out of the address bar. */
 function takeAlertPage() {
   const path = location.hash.slice(1).match(ALERT_PAGE)?.[0];
@@ -113,10 +128,12 @@ async function start() {
   const hasAccount = Boolean(localStorage.getItem(HAS_ACCOUNT));
   showStart(hasAccount);
   keepInstallPrompt();
+  if (hasAccount && !lackingFeature()) prepare();
   const problem = await obstacle();
   if (problem) throw { problem };
   let path = takeAlertPage();
-  await discardPreview().catch(() => {});
+  if (hasAccount) noteAccount();
+  else await discardPreview();
   let isReturning = Boolean(sessionStorage.getItem(IS_RETURNING));
   sessionStorage.removeItem(IS_RETURNING);
   if (!hasAccount && !isReturning) {
@@ -134,6 +151,8 @@ async function start() {
   addEventListener("page", onPage);
   addEventListener("page", offerErasure);
   addEventListener("page", attachCalls);
+  addEventListener("page", (event) => noteConversation(/** @type {CustomEvent<Document>} */ (event).detail));
+  addEventListener("page", completeBundle, { once: true });
   showPage(path);
 }
 

@@ -4,6 +4,7 @@ import { Disk } from "./disk.js";
 import { request } from "./fetch.js";
 import { decoder } from "./memory.js";
 import { runNode } from "./node.js";
+import { LateCode } from "./parts.js";
 import { Storage } from "./storage.js";
 
 const QUOTA_INTERVAL_MS = 60_000;
@@ -11,6 +12,8 @@ const QUOTA_INTERVAL_MS = 60_000;
 const DEFAULT_QUOTA = 1e9;
 /** Not every browser cancels the event streams of a page that was left. */
 const EVENT_STREAMS = 4;
+/** The first pages go before the late code. */
+const PRELOAD_DELAY_MS = 5000;
 
 /** @type {Map<number, Exchange | Socket>} */
 const channels = new Map();
@@ -21,6 +24,7 @@ const eventStreams = [];
 let lastHandle = 0;
 let hasOpened = false;
 const storage = new Storage(fail);
+const late = new LateCode();
 
 /** @param {number} milliseconds */
 const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
@@ -57,9 +61,11 @@ const operations = {
 onmessage = ({ data, ports: [port] }) => {
   if (data === "resume") return dispatchEvent(new Event("resume"));
   if (data === "hidden" || data === "visible") return storage.setHidden(data === "hidden");
-  const { body, ...head } = data;
+  // If this fails, the first call of a late function tries again.
+  if (data === "complete") return setTimeout(() => late.preload().catch(() => {}), PRELOAD_DELAY_MS);
+  const { body, isShell, ...head } = data;
   const exchange = new Exchange(port, body);
-  if (head.path.startsWith("/live?") && eventStreams.push(exchange) > EVENT_STREAMS) eventStreams.shift()?.close();
+  if (!isShell && head.path.startsWith("/live?") && eventStreams.push(exchange) > EVENT_STREAMS) eventStreams.shift()?.close();
   requests.push({ ...head, handle: register(exchange) });
 };
 
@@ -77,6 +83,8 @@ const withStorage = (work) => new Promise((resolve) => storage.run(() => resolve
 
 async function start() {
   const module = WebAssembly.compileStreaming(fetch("node.bin"));
+  // The shell sends its first message when this tab has the lock.
+  await new Promise((resolve) => addEventListener("message", resolve, { once: true }));
   const disk = await withStorage(() => {
     hasOpened = true;
     const disk = new Disk(storage.file);
@@ -90,7 +98,7 @@ async function start() {
   }
   await estimate();
   setInterval(estimate, QUOTA_INTERVAL_MS);
-  await runNode(await module, { disk, quota: () => available, storage, operations: Object.values(operations) });
+  await runNode(await module, { disk, quota: () => available, storage, operations: Object.values(operations), late });
   do await sleep(500);
   while (await withStorage(() => disk.blocks.scrub()));
 }

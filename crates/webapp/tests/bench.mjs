@@ -1,10 +1,9 @@
 // Measures times, traffic and memory. It runs like the tests, with `node --test`.
 import { execFileSync, execSync, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { BUNDLE, PROGRAM, club, staticHost } from "./native.mjs";
+import { BUNDLE, PROGRAM, club, staticHost, until } from "./native.mjs";
 import { Phone, sample } from "./phone.mjs";
 
 // Chromium's own throttling leaves workers out, so this stops the whole renderer for 6 ms of every 8.
@@ -19,10 +18,12 @@ async function timed(step) {
   return Math.round(performance.now() - start);
 }
 
+const middle = (times) => Math.round(times.toSorted((a, b) => a - b)[times.length >> 1]);
+
 async function median(runs, measure) {
   const times = [];
   while (times.length < runs) times.push(await sleep(1000).then(measure));
-  return Math.round(times.sort((a, b) => a - b)[runs >> 1]);
+  return middle(times);
 }
 
 // The bytes of the open connections to a mirror's HTTPS port.
@@ -39,7 +40,7 @@ const painted = (phone, since) =>
     const [paint] = frames[0].performance.getEntriesByName('first-contentful-paint')
     if (paint) resolve(frames[0].performance.timeOrigin + paint.startTime - ${since}.performance.timeOrigin)
   }).observe({ type: 'paint', buffered: true })
-  document.querySelector('main').hidden && !document.querySelector('#preview') ? observe() : addEventListener('page', observe, { once: true })
+  document.querySelector('main').hidden ? observe() : addEventListener('page', observe, { once: true })
 })`);
 
 async function publish(ada, posts) {
@@ -52,27 +53,69 @@ async function publish(ada, posts) {
   await ada.run("host", "wait");
 }
 
-// From a click, without the touch that prefetches, to the next page's first paint, and to its first frame after its scripts have run.
-async function clicked(phone, selector) {
-  const { start, ready, isSwapped } = await phone.page.evaluate(async (selector) => {
-    const [before, start] = [frames[0].document, performance.now()];
-    before.querySelector(selector).click();
-    await new Promise((resolve) => addEventListener("page", resolve, { once: true }));
-    await new Promise((resolve) =>
-      frames[0].requestAnimationFrame(() => frames[0].scheduler.postTask(resolve, { priority: "user-blocking" })),
-    );
-    return { start, ready: performance.now(), isSwapped: frames[0].document === before };
-  }, selector);
-  return { paint: (isSwapped ? ready : await painted(phone, "self")) - start, ready: ready - start };
+// From the click to the first frame that shows the next page. With `touchMs`, a finger has rested on the link for that long.
+async function tapped(phone, selector, touchMs) {
+  const { start, ready, isSwapped } = await phone.page.evaluate(
+    async ([selector, touchMs]) => {
+      const before = frames[0].document;
+      const link = before.querySelector(selector);
+      // A main thread that is busy when the finger lifts counts too.
+      const start = performance.now() + touchMs;
+      if (touchMs) link.dispatchEvent(new frames[0].PointerEvent("pointerdown", { bubbles: true }));
+      if (touchMs) await new Promise((resolve) => setTimeout(resolve, start - performance.now()));
+      link.click();
+      await new Promise((resolve) => addEventListener("page", resolve, { once: true }));
+      await new Promise((resolve) =>
+        frames[0].requestAnimationFrame(() => frames[0].scheduler.postTask(resolve, { priority: "user-blocking" })),
+      );
+      return { start, ready: performance.now(), isSwapped: frames[0].document === before };
+    },
+    [selector, touchMs],
+  );
+  return Math.round((isSwapped ? ready : await painted(phone, "self")) - start);
 }
 
-test("changing pages beside the last release, CPU slowed 4 times, 1000 posts", async (t) => {
-  const tour = {
-    list: "#messages",
-    conversation: "#conversations > [id^=c-]",
-    timeline: ".rail > a:nth-child(2)",
-    thread: ".post .when",
-  };
+const TOUR = { list: "#messages", conversation: "#conversations > [id^=c-]", timeline: ".rail > a:nth-child(2)", thread: ".post .when" };
+const TOUCH_MS = 80;
+
+async function pageChanges(phone, touchMs) {
+  const times = Object.fromEntries(Object.keys(TOUR).map((page) => [page, []]));
+  for (let round = 0; round <= 5; round++)
+    for (const [page, selector] of Object.entries(TOUR)) times[page].push(await sleep(1000).then(() => tapped(phone, selector, touchMs)));
+  // The first round also loads the pages' scripts.
+  return Object.fromEntries(Object.entries(times).map(([page, all]) => [page, middle(all.slice(1))]));
+}
+
+// Runs in each frame. It notes when a timeline has been painted, when its composer's script has kept some typing, and when the node's posts show.
+function markStart() {
+  const mark = (name) => ((top.marks ??= {})[name] ??= performance.timeOrigin + performance.now() - top.performance.timeOrigin);
+  const afterFrame = (name) => scheduler.postTask(() => mark(name), { priority: "user-blocking" });
+  (function check() {
+    const [post, field] = [".post", "#text"].map((selector) => document.querySelector(selector));
+    if (top === self) return;
+    if (post && field && document.styleSheets.length) {
+      afterFrame("usable");
+      if (!document.querySelector("[data-add][hidden]")) afterFrame("scripted");
+      if (!document.querySelector("[data-stored]")) afterFrame("live");
+    }
+    if (Object.keys(top.marks ?? {}).length < 3) requestAnimationFrame(check);
+  })();
+}
+
+async function starts(phone) {
+  await phone.go("/");
+  await phone.page.addInitScript(markStart);
+  const all = [];
+  while (all.length < 5) {
+    await sleep(6000);
+    await phone.page.reload({ waitUntil: "commit" });
+    await sleep(5000);
+    all.push(await until("the start", () => phone.page.evaluate(() => Object.keys(self.marks ?? {}).length === 3 && self.marks)));
+  }
+  return Object.fromEntries(Object.keys(all[0]).map((name) => [name, middle(all.map((marks) => marks[name]))]));
+}
+
+test("beside the last release, CPU slowed 4 times, 1000 posts", async (t) => {
   for (const [name, bundle] of Object.entries({ released: process.env.OURSPACE_RELEASED_WEBAPP, current: BUNDLE })) {
     const host = Object.assign(await staticHost(t), { bundle });
     const { ada, invite } = await club(t, host.url);
@@ -83,21 +126,9 @@ test("changing pages beside the last release, CPU slowed 4 times, 1000 posts", a
     await sleep(20_000);
     const throttle = spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]);
     t.after(() => throttle.kill());
-    const times = Object.fromEntries(Object.keys(tour).map((page) => [page, []]));
-    for (let round = 0; round <= 5; round++)
-      for (const [page, selector] of Object.entries(tour)) times[page].push(await sleep(1500).then(() => clicked(phone, selector)));
-    // The first round also loads the pages' scripts.
-    for (const kind of ["paint", "ready"]) {
-      const middle = (all) =>
-        Math.round(
-          all
-            .slice(1)
-            .map((time) => time[kind])
-            .sort((a, b) => a - b)[2],
-        );
-      const medians = Object.entries(times).map(([page, all]) => [page, middle(all)]);
-      t.diagnostic(`${name}, ${kind}: ${JSON.stringify(Object.fromEntries(medians))}`);
-    }
+    t.diagnostic(`${name}, touch: ${JSON.stringify(await pageChanges(phone, TOUCH_MS))}`);
+    t.diagnostic(`${name}, click: ${JSON.stringify(await pageChanges(phone, 0))}`);
+    t.diagnostic(`${name}, start: ${JSON.stringify(await starts(phone))}`);
     throttle.kill();
     await phone.kill();
   }
@@ -115,15 +146,6 @@ for (const [slowdown, posts] of [
     const link = await invite();
     const phone = new Phone(t);
     await phone.launch();
-    // Marks the end of the first frame that has the copy of the timeline.
-    await phone.page.addInitScript(() => {
-      const check = () =>
-        document.querySelector("#preview .post")
-          ? setTimeout(() => performance.mark("preview"))
-          : document.querySelector("iframe.loaded") || requestAnimationFrame(check);
-      if (top === self && performance.getEntriesByType("navigation")[0]?.type === "reload" && navigator.serviceWorker?.controller)
-        requestAnimationFrame(check);
-    });
     await phone.open(new URL("/blank", host.url).href);
     const throttle = slowdown > 1 ? spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]) : undefined;
     t.after(() => throttle?.kill());
@@ -152,15 +174,7 @@ for (const [slowdown, posts] of [
       figures.idleBytesPerMinute = (transferred(mirror) - before) / 5;
       figures.megabytes = phone.megabytes();
     }
-    // Release 0.4.0 keeps no copy.
-    if (existsSync(`${BUNDLE}/preview.js`))
-      figures.previewMs = await median(5, async () => {
-        await phone.hasPreview();
-        await phone.page.reload();
-        await phone.arrive();
-        return phone.page.evaluate(() => performance.getEntriesByName("preview")[0].startTime);
-      });
-    figures.startMs = await median(5, () => phone.page.reload().then(() => painted(phone, "self")));
+    figures.startMs = await starts(phone);
     t.diagnostic(JSON.stringify(figures));
   });
 

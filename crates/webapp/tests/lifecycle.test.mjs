@@ -93,13 +93,13 @@ test("the last timeline shows before the node runs, without what was deleted", a
   // The copy needs no script, and gives way to a message if that fails.
   await bea.page.addInitScript("delete Navigator.prototype.languages");
   await bea.open();
-  await bea.page.locator("#preview").getByText("Kept").waitFor();
+  await bea.app.locator("[data-stored]").getByText("Kept").waitFor();
   await bea.page.getByText("hasn't started").click();
   await bea.close();
   await bea.launch();
   await bea.page.addInitScript("globalThis.Worker = class { postMessage() {} }");
   await bea.open();
-  await bea.page.locator("#preview").getByText("Kept").waitFor();
+  await bea.app.locator("[data-stored]").getByText("Kept").waitFor();
   if (process.env.OURSPACE_SHOTS) await bea.page.screenshot({ path: `${process.env.OURSPACE_SHOTS}/preview-390.png` });
   // A node that never responds does not leave the user with a picture.
   await bea.page.getByRole("button", { name: "Try again" }).waitFor();

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { tmpdir } from "node:os";
-import { extname, join } from "node:path";
+import { basename, extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -127,14 +127,16 @@ export async function club(t, url, hosts = []) {
   return { mirror, ada, invite };
 }
 
-// Serves `host.bundle` in a subfolder, and lists the other paths that are asked for.
+// Serves `host.bundle` in a subfolder, and lists the other paths that are asked for. Files can be withheld, or break off.
 export async function staticHost(t, { isPlain = false } = {}) {
-  const host = { bundle: BUNDLE, strays: [], isDown: false, bytesPerMs: Infinity, sentBytes: 0 };
+  const host = { bundle: BUNDLE, strays: [], isDown: false, bytesPerMs: Infinity, sentBytes: 0, withheld: [], broken: [] };
   const server = (isPlain ? http : https).createServer(TLS, async (request, response) => {
     if (host.isDown) return request.socket.destroy();
     const path = join(host.bundle, request.url.split("?")[0].replace("/a/folder/", "") || "index.html");
     if (request.url.startsWith("/a/folder/") && existsSync(path)) {
+      while (host.withheld.includes(basename(path)) && !request.socket.destroyed) await sleep(50);
       const bytes = readFileSync(path);
+      if (host.broken.includes(basename(path))) return response.write(bytes.subarray(0, 1000), () => request.socket.destroy());
       host.sentBytes += bytes.length;
       await sleep(bytes.length / host.bytesPerMs);
       return response.setHeader("Content-Type", TYPES[extname(path)] ?? "text/plain").end(bytes);

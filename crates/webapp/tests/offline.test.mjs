@@ -11,6 +11,7 @@ test("it posts and searches without a network, and the native program verifies i
   const host = await staticHost(t);
   const phone = await new Phone(t).create(host.url);
   await phone.sees("you have no mirror");
+  await phone.hasWholeBundle();
   await phone.close();
   host.isDown = true;
   await phone.open();
@@ -22,6 +23,8 @@ test("it posts and searches without a network, and the native program verifies i
   await phone.post("Hello @example.org and @ada.eth");
   await phone.go("/search?q=lake");
   await phone.app.locator(".post").waitFor();
+  await phone.go("/help/phone");
+  await phone.app.locator(".manual h1").waitFor();
   const { computer } = await phone.extract();
   assert.equal((await computer.run("verify")).valid, true);
   await computer.sees("Waves", "timeline");
@@ -108,7 +111,8 @@ test("a new bundle opens the old data, and verify tells the two apart", async (t
   assert.equal((await verify()).valid, true);
   cpSync(BUNDLE, (host.bundle = folder()), { recursive: true });
   const edit = (name, from, to) => writeFileSync(join(host.bundle, name), readFileSync(join(host.bundle, name), "utf8").replace(from, to));
-  edit("index.html", "<main>", '<main id="new">');
+  edit("index.html", "<body", '<body id="new"');
+  await phone.hasPreview("Before");
   edit(
     "service-worker.js",
     ...[BUNDLE, host.bundle].map((path) =>
@@ -128,7 +132,7 @@ test("a new bundle opens the old data, and verify tells the two apart", async (t
   await phone.page.reload();
   await phone.page.locator("#new").waitFor({ state: "attached" });
   await phone.sees("Before");
-  assert.equal((await phone.page.evaluate(() => caches.keys())).filter((name) => name.startsWith("ourspace")).length, 1);
+  assert.equal((await phone.page.evaluate(() => caches.keys())).filter((name) => /^ourspace .*[0-9a-f]{64}$/.test(name)).length, 1);
 });
 
 test("a full quota refuses a post, and loses nothing", async (t) => {

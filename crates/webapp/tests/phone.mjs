@@ -10,6 +10,8 @@ import { Computer, folder, until } from "./native.mjs";
 
 export const require = createRequire(join(process.env.OURSPACE_PEERS, "node/x.js"));
 
+export const LATE_FILES = ["rest.bin", "help.bin", "de.bin", "es.bin", "ar.bin"];
+
 // A photo or video. All but huge ones have noise, which does not compress.
 export function sample(name, size, frames = 1) {
   const path = join(folder(), name);
@@ -216,11 +218,17 @@ export class Phone {
       .waitFor({ state: "attached" });
   }
 
-  preview() {
-    return this.page.evaluate(async () => (await caches.match(".", { cacheName: "preview" }))?.text());
+  preview(path = "/") {
+    return this.page.evaluate(async (path) => (await caches.match(`_${path}`, { ignoreVary: true }))?.text(), path);
   }
-  hasPreview(text = "") {
-    return until("the copy of the timeline", async () => (await this.preview())?.includes(text));
+  hasPreview(text = "", path = "/") {
+    return until(`the copy of ${path}`, async () => (await this.preview(path))?.includes(text));
+  }
+
+  // Waits for the files that are downloaded after the first page.
+  hasWholeBundle() {
+    const isCached = async (names) => (await Promise.all(names.map((name) => caches.match(name)))).every(Boolean);
+    return until("the whole bundle", () => this.page.evaluate(isCached, LATE_FILES));
   }
 
   async leave() {

@@ -84,7 +84,7 @@ async function launch(t, url) {
     sees: (text) =>
       until(text, async () => {
         screen = await run(
-          'return !self.isOld && !$("#preview") && $("body").ownerDocument.readyState === "complete" ? $("body").innerText : ""',
+          'return !self.isOld && !$("[data-stored]") && $("body").ownerDocument.readyState === "complete" ? $("body").innerText : ""',
         );
         return screen.value?.includes(text);
       }).catch(() => assert.fail(`"${text}" is not in ${JSON.stringify(screen)}`)),

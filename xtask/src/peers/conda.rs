@@ -78,6 +78,21 @@ pub(crate) fn platform_tools() -> Result<PathBuf> {
     Ok(folder.join("conda/bin"))
 }
 
+/// Installs Binaryen, and returns the folder of its programs.
+pub(crate) fn binaryen() -> Result<PathBuf> {
+    const PIN: &str = "conda-binaryen.txt";
+    let parts = [Part::new(
+        "conda",
+        "Binaryen, with micromamba",
+        "60 MB on disk",
+        &[PIN],
+        |folder| create(folder, PIN),
+    )?];
+    let folder = own_folder(&parts)?;
+    install(&parts, &folder)?;
+    Ok(folder.join("conda/bin"))
+}
+
 pub(super) fn create(folder: &Path, packages: &str) -> Result<()> {
     let prefix = folder.join("conda");
     if prefix.exists() {

@@ -44,13 +44,16 @@ await post(30).locator("[action$=unlike]").waitFor();
 
 // A touch prefetches the page, but does not mark a conversation as read.
 const purposes = [];
-page.on("request", (request) => request.headers()["x-visit"] && purposes.push(request.headers()["x-visit"]));
+page.on("request", (request) => request.method() === "GET" && request.headers()["x-visit"] && purposes.push(request.headers()["x-visit"]));
 await page.click("#messages");
 assert.deepEqual(purposes, ["prefetch"]);
 const row = page.locator(`[href="${conversation}"]`);
 await Promise.all([page.waitForResponse(`**${conversation}`), row.dispatchEvent("pointerdown")]);
 assert.equal(await unread(), "1");
-await row.click();
+await Promise.all([
+  page.waitForResponse((response) => response.request().method() === "HEAD" && response.url().endsWith(conversation)),
+  row.click(),
+]);
 await page.locator(".bubble", { hasText: "Are you coming?" }).waitFor();
 assert.equal(await unread(), "0");
 

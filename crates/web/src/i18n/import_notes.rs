@@ -4,7 +4,7 @@ use super::Locale;
 
 /// Each message's key and English text.
 fn messages() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let lines = Locale::english().0.source.lines();
+    let lines = (Locale::english().0.source)().lines();
     lines
         .filter(|line| line.starts_with("import-why-"))
         .filter_map(|line| line.split_once(" = "))

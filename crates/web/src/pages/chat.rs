@@ -31,12 +31,16 @@ use super::{
     invitation::denial_key,
     message_files::MAX_FILES,
     messages::{Inbox, PAGE, Row, Tox, peer, text},
+    redirect::Purpose,
     request::{PageRequest, Shell, html},
 };
 use crate::{i18n::Locale, state::AppState, view::View};
 
 /// The most followers that are searched for people whom the user follows.
 const MAX_FOLLOWERS: usize = 200;
+
+/// The most bubbles that a phone shows at once.
+const SCREENFUL: usize = 18;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
@@ -201,6 +205,11 @@ impl Conversation {
         self.row.contact.account.is_some() || self.row.contact.details.chat.is_some()
     }
 
+    /// The number of bubbles above the first screenful.
+    fn above_screen(&self) -> usize {
+        self.bubbles.len().saturating_sub(SCREENFUL)
+    }
+
     fn older(&self) -> Option<&str> {
         self.bubbles
             .first()
@@ -242,18 +251,21 @@ fn conversation(
     };
     let status = node.daemon().chat_status();
     let contact = request.snapshot()?.contact(peer, &status)?;
-    if contact.unread > 0 && before.is_none() && node.daemon().messenger().is_some() {
-        if request.is_prefetch {
-            return Ok(StatusCode::PRECONDITION_FAILED.into_response());
-        }
+    let is_read = contact.unread > 0 && before.is_none() && request.purpose.is_seen();
+    if is_read && node.daemon().messenger().is_some() {
         node.messages().mark_read(peer)?;
     }
     let snapshot = request.snapshot()?;
     let is_group = contact.details.chat.is_some();
     let view = request.view(&snapshot)?;
-    let row = Row::new(&view, contact)?;
-    let messages = snapshot.messages(peer, before, PAGE, &status)?;
+    let mut row = Row::new(&view, contact)?;
+    let mut messages = snapshot.messages(peer, before, PAGE, &status)?;
     let has_older = messages.len() == PAGE;
+    if request.purpose == Purpose::Store {
+        // The draft may be sent before the copy is made again.
+        row.contact.details.draft.clear();
+        remove_timed(&mut messages);
+    }
     let first = messages.first().filter(|_| has_older);
     let since = first.and_then(|message| parse_rfc3339(&message.date));
     let events = snapshot.conversation_events(peer, since.unwrap_or(0))?;
@@ -269,9 +281,9 @@ fn conversation(
             .sum(),
         lines: lines(&view, &events, &bubbles)?,
         has_older,
-        inbox: match request.visits {
-            true => Inbox::new(&view, &status, Some(peer), false)?,
-            false => Inbox::default(),
+        inbox: match request.purpose {
+            Purpose::Open | Purpose::Prefetch => Inbox::new(&view, &status, Some(peer), false)?,
+            Purpose::Store | Purpose::Refresh => Inbox::default(),
         },
         shell: request.shell(&view, "messages", row.name.clone())?,
         bubbles,
@@ -284,6 +296,14 @@ fn conversation(
         has_newer: before.is_some(),
         row,
     })
+}
+
+/// Removes the messages that have a timer, and every quotation, which may be of one.
+fn remove_timed(messages: &mut Vec<MessageView>) {
+    messages.retain(|message| message.extras.timer.is_none());
+    for message in messages {
+        message.extras.reply_to = None;
+    }
 }
 
 fn send(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {

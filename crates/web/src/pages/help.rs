@@ -12,14 +12,17 @@ use super::{
     error::PageError,
     request::{PageRequest, Shell, html},
 };
-use crate::ON_DESKTOP;
+use crate::{
+    ON_DESKTOP,
+    texts::{Text, text},
+};
 
 /// The name and the Markdown of each page of a part, in reading order.
-type Pages = &'static [(&'static str, &'static str)];
+type Pages = &'static [(&'static str, Text)];
 
 macro_rules! pages {
     ($folder:literal: $($name:literal),*) => {
-        &[$(($name, include_str!(concat!("../../../../docs/", $folder, "/", $name, ".md")))),*]
+        &[$(($name, text!("docs/", $folder, "/", $name, ".md"))),*]
     };
 }
 
@@ -90,7 +93,7 @@ fn parts() -> [(&'static str, Pages); 3] {
 
 fn source(name: &str) -> Option<&'static str> {
     let mut pages = parts().into_iter().flat_map(|part| part.1);
-    pages.find(|page| page.0 == name).map(|page| page.1)
+    pages.find(|page| page.0 == name).map(|page| page.1())
 }
 
 fn screenshot(name: &str) -> Option<&'static [u8]> {

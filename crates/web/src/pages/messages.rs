@@ -24,6 +24,7 @@ use super::{
     blocking::Blocking,
     bubbles::is_media,
     error::{PageError, PageResult},
+    redirect::Purpose,
     request::{PageRequest, Shell, go, html},
 };
 use crate::{i18n::Locale, state::AppState, view::View};
@@ -334,10 +335,15 @@ fn list(
     let status = request.node().daemon().chat_status();
     let view = request.view(&snapshot)?;
     let words = request.words;
-    let inbox = match q.trim() {
+    let mut inbox = match q.trim() {
         "" => Inbox::new(&view, &status, open, archived)?,
         query => Inbox::search(&view, &status, query)?,
     };
+    if request.purpose == Purpose::Store {
+        for row in inbox.rows.iter_mut().chain(&mut inbox.requests) {
+            row.contact.last.take_if(|last| last.extras.timer.is_some());
+        }
+    }
     html(&List {
         shell: request.shell(
             &view,

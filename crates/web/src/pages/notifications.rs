@@ -121,7 +121,7 @@ pub(super) fn alerts(request: &PageRequest) -> PageResult {
     }
     let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
     // Also mark those not shown, or they would count as unread forever.
-    if request.visits {
+    if request.purpose.visits() {
         request.node().refresh_connections_soon();
         request.node().mark_notifications_read(None)?;
         if shell.unread.0 > 0 {

@@ -20,11 +20,7 @@ use axum::{
 };
 use ourspace_protocol::hash::sha256;
 
-use super::{
-    BODY,
-    redirect::CHECK,
-    request::{MODE, broken},
-};
+use super::{BODY, redirect::CHECK, redirect::MODE, request::broken};
 
 const KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// How many responses are kept, and for how long. Some show a secret.

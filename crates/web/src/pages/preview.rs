@@ -75,7 +75,7 @@ pub(super) fn fetch_profiles(
         return false;
     };
     let is_loading = |account: Account| {
-        if request.visits {
+        if request.purpose.visits() {
             previews.request(account, Depth::Profile);
         }
         previews

@@ -241,7 +241,7 @@ pub(super) async fn profile(
 ) -> PageResult {
     match text.parse().map_err(|_| PageError::absent())? {
         Who::Account(account) => {
-            if request.visits {
+            if request.purpose.visits() {
                 // The page does not wait for a lookup, and refreshes after one.
                 let node = request.node().clone();
                 drop(offload(async move { node.names().verify(account).await }));
@@ -263,7 +263,7 @@ fn show(request: &PageRequest, account: Account, params: &Params) -> PageResult 
     let is_preview =
         !matches!(tab, Tab::Follows | Tab::Followers) && preview::applies(request, account)?;
     // An invite's first lookup may end before its peers are connected.
-    if is_preview && (request.visits || params.invite.is_some()) {
+    if is_preview && (request.purpose.visits() || params.invite.is_some()) {
         preview::start(request, account, params.post);
     }
     request.fetch_opened(account, None);

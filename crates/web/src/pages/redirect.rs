@@ -2,15 +2,52 @@
 
 use axum::{
     extract::Request,
-    http::{HeaderName, HeaderValue, StatusCode, header::LOCATION},
+    http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header::LOCATION},
     middleware::Next,
     response::{IntoResponse as _, Response},
 };
 
+/// Distinguishes navigations from other fetches.
+pub(super) const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 /// Sent by a script that wants an error as text, and a redirect as a 204. It opens a page by sending the key again.
 pub(super) const CHECK: HeaderName = HeaderName::from_static("x-check");
-/// Sent by `navigation.js`, which wants a redirect as a 204. The value is `open`, or `prefetch` before the click.
+/// Sent by a script that fetches a page, and wants a redirect as a 204. The value names a [`Purpose`].
 pub(super) const VISIT: HeaderName = HeaderName::from_static("x-visit");
+
+/// Why a page is fetched.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// The user opens it, by the browser or by a script.
+    Open,
+    /// The user has only touched the link, and may never see the page. If they do, `Open` follows.
+    Prefetch,
+    /// The browser app keeps it for its next start, so it must have nothing with a timer.
+    Store,
+    /// It is open, and a script updates it.
+    Refresh,
+}
+
+impl Purpose {
+    pub(super) fn of(headers: &HeaderMap) -> Self {
+        match headers.get(VISIT).map(HeaderValue::as_bytes) {
+            Some(b"prefetch") => Self::Prefetch,
+            Some(b"store") => Self::Store,
+            Some(_) => Self::Open,
+            None if headers.get(MODE).is_some_and(|mode| mode == "navigate") => Self::Open,
+            None => Self::Refresh,
+        }
+    }
+
+    /// Whether the user opens the page, which alone may contact strangers.
+    pub(super) fn visits(self) -> bool {
+        self == Self::Open
+    }
+
+    /// Whether the user has the page before them, and so reads it.
+    pub(super) fn is_seen(self) -> bool {
+        matches!(self, Self::Open | Self::Refresh)
+    }
+}
 
 /// Turns a redirect into a 204 with `Location`, for the scripts that follow it themselves.
 pub(super) async fn expose(request: Request, next: Next) -> Response {

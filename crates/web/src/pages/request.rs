@@ -36,7 +36,7 @@ use super::{
     composer_state::Typed,
     error::{PageError, PageResult},
     navigation::Navigation,
-    redirect::{CHECK, VISIT},
+    redirect::{CHECK, Purpose},
 };
 use crate::{
     ON_DESKTOP, assets,
@@ -56,9 +56,6 @@ const RECENT_AGE: Millis = 60_000;
 pub(super) const PART_HEADER: HeaderName = HeaderName::from_static("x-part");
 /// Response header that names the form fields which an error may be about.
 const FIELDS_HEADER: HeaderName = HeaderName::from_static("x-fields");
-/// Request header that distinguishes navigations from other fetches.
-pub(super) const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
-
 /// An authenticated request to the web app.
 pub(crate) struct PageRequest {
     pub(super) app: Arc<AppState>,
@@ -67,10 +64,7 @@ pub(crate) struct PageRequest {
     pub(super) swaps: bool,
     /// Whether a script has sent a form, and shows its error.
     is_checked: bool,
-    /// Whether this is a navigation, by the browser or by a script, rather than a background refresh.
-    pub(super) visits: bool,
-    /// Whether the user has only touched the link, and may never see the page.
-    pub(super) is_prefetch: bool,
+    pub(super) purpose: Purpose,
     /// The node's current event position.
     heard: String,
     posted: Option<(ItemId, Option<MediaWarning>)>,
@@ -99,14 +93,12 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
             None => None,
         };
         let mut peers = network.iter().flat_map(|network| &network.peers);
-        let has = |name, value| parts.headers.get(name).is_some_and(|sent| sent == value);
         Ok(Self {
             app: Arc::clone(app),
             words: Locale::wanted(&parts.headers),
             swaps: parts.headers.contains_key(PART_HEADER),
             is_checked: parts.headers.contains_key(CHECK),
-            visits: has(MODE, "navigate") || parts.headers.contains_key(VISIT),
-            is_prefetch: has(VISIT, "prefetch"),
+            purpose: Purpose::of(&parts.headers),
             heard,
             cleared: None,
             posted,
@@ -268,7 +260,7 @@ impl PageRequest {
     /// Fetches what is missing of a thread, or a profile on another network, that the user has opened. The user's own
     /// post does not wait for that.
     pub(super) fn fetch_opened(&self, account: Account, post: Option<ItemId>) {
-        if self.visits {
+        if self.purpose.visits() {
             let wait = std::time::Duration::from_secs((account != self.own()).into());
             match post {
                 Some(post) => self
@@ -282,7 +274,7 @@ impl PageRequest {
                     .connections()
                     .fetch_foreign(account, None, wait),
             }
-        } else if let Some(post) = post {
+        } else if let Some(post) = post.filter(|_| self.purpose.is_seen()) {
             // Right after a follow, the node learns only later that the thread is large.
             let node = &self.app.node;
             node.connections()

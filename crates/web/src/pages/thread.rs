@@ -3,7 +3,11 @@
 use std::collections::VecDeque;
 
 use askama::Template;
-use axum::extract::{Path, Query};
+use axum::{
+    extract::{Path, Query},
+    http::StatusCode,
+    response::IntoResponse as _,
+};
 use ourspace_node::{
     api::{Circle, Listing, Subject},
     reading::read::ReadError,
@@ -18,6 +22,7 @@ use serde::Deserialize;
 use super::{
     error::{PageError, PageResult},
     preview,
+    redirect::Purpose,
     request::{PageRequest, Shell, go, html, item},
 };
 use crate::{
@@ -123,7 +128,10 @@ pub(super) fn thread(
     if request.snapshot()?.is_event_removed(requested)? {
         return Err(PageError::known("event-removed"));
     }
-    if (request.visits || request.swaps) && needs_preview(request, requested)? {
+    if request.purpose == Purpose::Prefetch && needs_preview(request, requested)? {
+        return Ok(StatusCode::PRECONDITION_FAILED.into_response());
+    }
+    if (request.purpose.visits() || request.swaps) && needs_preview(request, requested)? {
         return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
     }
     request.fetch_opened(requested.0, Some(requested.1));

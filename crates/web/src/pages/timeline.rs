@@ -263,7 +263,7 @@ fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
             .problems
             .push((request.words.t("connect-expired"), "/settings/connections"));
     }
-    if request.visits {
+    if request.purpose.visits() {
         request.node().refresh_connections_soon();
     }
     shell.banners.encryption = crate::ON_DESKTOP && request.node().offers_encryption();
