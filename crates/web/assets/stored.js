@@ -1,5 +1,5 @@
 // Brings a page up to date that the browser app has stored, and shown while its node started. `live.js` updates its posts and messages.
-import { $, all } from "./app.js";
+import { all } from "./app.js";
 import { get } from "./live.js";
 import { onPage } from "./page.js";
 import "./unsent.js";
@@ -21,9 +21,9 @@ function updateSurroundings(main, fresh) {
     last = shown ?? child;
   }
   for (const gone of old) gone.remove();
-  const divider = $("#posts .read", fresh);
-  const below = divider?.nextElementSibling?.dataset.post;
-  if (below)
+  const divider = fresh.querySelector("#posts .read");
+  const below = divider?.nextElementSibling?.getAttribute("data-post");
+  if (divider && below)
     all("#posts [data-post]")
       .find((/** @type {HTMLElement} */ post) => post.dataset.post === below)
       ?.before(divider);
@@ -35,7 +35,8 @@ onPage("main[data-stored]", async (/** @type {HTMLElement} */ main, signal) => {
   // If the node has failed, the shell says so.
   const page = await get(location.href).catch(() => undefined);
   if (page === undefined || signal.aborted) return;
-  if (!page || !$(".rail", page)) return location.reload();
-  updateSurroundings(main, $("main", page));
+  const fresh = page && page.querySelector(".rail ~ main");
+  if (!fresh) return location.reload();
+  updateSurroundings(main, fresh);
   delete main.dataset.stored;
 });
