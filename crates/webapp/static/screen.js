@@ -19,6 +19,9 @@ let filled;
 /** @param {string} selector */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 
+/** The frame with the stored timeline, if the service worker has put one in. */
+const initial = document.querySelector("iframe");
+
 find("#unstarted").remove();
 Object.assign(document.documentElement, { lang: language, dir: language === "ar" ? "rtl" : "ltr" });
 for (const element of find("main").querySelectorAll("[data-text]"))
@@ -109,7 +112,7 @@ export function showPage(path) {
   sessionStorage.removeItem(LAST_PAGE);
   for (const type of ["load", "usable"]) frame.addEventListener(type, () => adopt(frame));
   if (!stored) document.body.append(frame);
-  else if (frame.contentDocument?.querySelector("#said")) adopt(frame);
+  else if (frame.contentDocument?.readyState !== "loading") adopt(frame);
 }
 
 /** @type {WeakSet<Document>} */
@@ -118,8 +121,15 @@ const adopted = new WeakSet();
 /** Takes over the frame's new document. @param {HTMLIFrameElement} frame */
 function adopt(frame) {
   const page = frame.contentDocument;
+  // The page has not arrived yet.
+  if (page?.URL === "about:blank") return;
   // Without the service worker, the frame gets the web host's error page or the browser's.
   const isOwn = page?.URL.includes(PAGES) && (page.querySelector("#said") || /^(image|audio|video)/.test(page.contentType));
+  // After a reload, Firefox can fetch the frame that came with the shell from the web host.
+  if (!isOwn && frame === initial) {
+    showProgress(text("loading"));
+    return showPage();
+  }
   if (!page || !isOwn) return void show(text("lost"), ["retry"]).then(() => location.reload());
   if (adopted.has(page)) return;
   adopted.add(page);
