@@ -135,7 +135,8 @@ fn a_mirror_gets_a_post_from_another_while_its_own_user_is_off() {
 #[test]
 fn a_follower_of_the_founder_finds_the_mirror_that_replaces_the_only_one() {
     let [mut old, new] = [mirror(), mirror()];
-    let (ada, bob) = (member_of(&old, "Ada"), person("Bob"));
+    let ada = member_of(&old, "Ada");
+    let bob = person("Bob");
     let id = &found(&ada);
     join(&bob, &link(&ada, id));
     post(&ada, id, "Before");

@@ -13,7 +13,8 @@ impl World {
     /// A device that was restored while the first was off is not in its list yet.
     fn first_knows_second(&self) -> bool {
         let [first, second] = self.devices.each_ref().map(|device| device.host.shell());
-        let (known, second) = (first.json(&["device", "list"]), device(second));
+        let known = first.json(&["device", "list"]);
+        let second = device(second);
         list(&known).iter().any(|entry| entry["device"] == second)
     }
 
