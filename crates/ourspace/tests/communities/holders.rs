@@ -156,9 +156,9 @@ fn an_author_without_a_mirror_learns_that_a_subscriber_has_the_post() {
     reaches(&ada, id, "unsent", &json!(0));
     signal(&bob, "-STOP");
     post(&ada, id, "Pushed");
-    // A frame in the socket's buffer is no acknowledgment.
+    // A frame in the socket's buffer is no acknowledgment. The node's upkeep may add entries to the post.
     std::thread::sleep(Duration::from_secs(1));
-    assert_eq!(community(&ada, &["show", id])["unsent"], 1);
+    assert!(community(&ada, &["show", id])["unsent"].as_u64() > Some(0));
     signal(&bob, "-CONT");
     reaches(&ada, id, "unsent", &json!(0));
     show(&[&bob], id, &["Pushed"]);
