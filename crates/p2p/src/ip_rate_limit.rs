@@ -63,10 +63,10 @@ impl Meters {
 
     /// Creates the rate limiter for a new connection with this remote address.
     pub(crate) fn pace(&mut self, address: &Multiaddr) -> Pace {
-        let meter = match Part::of(address) {
-            Some(part) => self.meter(part),
-            None => Meter::shared(self.rate),
+        let Some(part) = Part::of(address) else {
+            return Pace::alone(self.rate);
         };
+        let meter = self.meter(part);
         Pace { meter, pause: None }
     }
 
@@ -92,6 +92,12 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
+    /// A rate limiter that no other connection shares.
+    pub(crate) fn alone(rate: Rate) -> Self {
+        let meter = Meter::shared(rate);
+        Self { meter, pause: None }
+    }
+
     /// Charges for received traffic. Exceeding the burst delays the next read.
     pub(crate) fn pay(&self, much: usize) {
         Meter::with(&self.meter, |bucket, now| bucket.charge(much as u64, now));

@@ -66,6 +66,29 @@ async fn announcements_flow_after_a_restart_despite_a_stale_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_changes_thousands_of_follows_is_not_banned() {
+    let author = TestKey::named("author");
+    let at = now();
+    let busy = start(config(1, 8)).await;
+    let mut follower = start(config(2, 8)).await;
+    let account = author.address();
+    busy.node.join(account, heads(&author, at), true).await;
+    follower.node.join(account, Heads::new(), false).await;
+    follower.node.dial(busy.address.clone()).await.unwrap();
+    assert_eq!(next_news(&mut follower).await, at);
+    let other = TestKey::named("other").address();
+    // Each leave sends a frame.
+    for _ in 0..2_700 {
+        busy.node.subscribe(other, Heads::new(), false).await;
+        busy.node.leave(other).await;
+    }
+    busy.node.publish(news(&author, at + 1)).await;
+    assert_eq!(next_news(&mut follower).await, at + 1);
+    let counts = follower.node.status().await.unwrap().counts;
+    assert!(!counts.contains_key("frames_too_many"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unfollowing_stops_providing_the_feed() {
     let nodes = net(2, 8).await;
     let node = &nodes[0].node;

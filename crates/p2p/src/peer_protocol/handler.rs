@@ -14,6 +14,7 @@ use libp2p::{
         handler::{ConnectionEvent, FullyNegotiatedInbound, FullyNegotiatedOutbound},
     },
 };
+use ourspace_protocol::machine::rate::Rate;
 
 use super::frames::{FrameReader, FrameWriter};
 use crate::ip_rate_limit::Pace;
@@ -22,6 +23,12 @@ use crate::ip_rate_limit::Pace;
 const INBOUND: usize = 2;
 /// Maximum bytes buffered for a slow reader.
 const MAX_BUFFERED: usize = 1024 * 1024;
+
+/// Outbound frames stay below the rate for which a peer bans their sender (spec 8.5).
+const OUTBOUND_RATE: Rate = Rate {
+    burst: 1_800,
+    second: 95,
+};
 
 /// A frame of `SIGNED` bytes may contain a signature, which costs `SIGNATURE` small frames.
 const SIGNED: usize = 160;
@@ -45,8 +52,10 @@ pub(crate) struct Handler {
     protocol: StreamProtocol,
     inbound: VecDeque<FrameReader<Stream>>,
     outbound: Outbound,
-    /// Frames queued until the outbound stream opens.
-    early: VecDeque<Arc<[u8]>>,
+    /// Frames that wait for the outbound stream, or for its rate limit.
+    queued: VecDeque<Arc<[u8]>>,
+    queued_bytes: usize,
+    outbound_pace: Pace,
     told: VecDeque<HandlerEvent>,
     speaks: bool,
     /// Rate limiter for inbound frames.
@@ -72,7 +81,9 @@ impl Handler {
             protocol,
             inbound: VecDeque::new(),
             outbound: Outbound::Wanted,
-            early: VecDeque::new(),
+            queued: VecDeque::new(),
+            queued_bytes: 0,
+            outbound_pace: Pace::alone(OUTBOUND_RATE),
             told: VecDeque::new(),
             speaks: false,
             pace,
@@ -97,32 +108,34 @@ impl Handler {
     }
 
     fn fault(&mut self, what: &'static str) {
-        self.outbound = Outbound::Closed;
-        self.early.clear();
+        self.close(Outbound::Closed);
         self.told.push_back(HandlerEvent::Fault(what));
     }
 
-    fn opened(&mut self, stream: Stream) {
-        let mut writer = FrameWriter::new(stream);
-        for frame in self.early.drain(..) {
-            writer.push(&frame);
-        }
-        self.outbound = Outbound::Open(writer);
-    }
-
-    fn refused(&mut self) {
-        self.outbound = Outbound::Refused;
-        self.early.clear();
+    fn close(&mut self, state: Outbound) {
+        self.outbound = state;
+        self.queued.clear();
+        self.queued_bytes = 0;
     }
 
     fn poll_out(&mut self, cx: &mut Context<'_>) {
         if let Outbound::Open(writer) = &mut self.outbound {
+            while !self.queued.is_empty()
+                && self.outbound_pace.poll(cx).is_ready()
+                && let Some(frame) = self.queued.pop_front()
+            {
+                self.outbound_pace.pay(1);
+                self.queued_bytes -= frame.len();
+                writer.push(&frame);
+            }
             let failed = matches!(writer.poll_flush(cx), Poll::Ready(Err(_)));
             match self.speaks {
                 // The stream failed and its unsent frames are lost. Open a new one for later
                 // frames.
                 true if failed => self.outbound = Outbound::Wanted,
-                false if failed || writer.poll_refused(cx).is_ready() => self.refused(),
+                false if failed || writer.poll_refused(cx).is_ready() => {
+                    self.close(Outbound::Refused)
+                }
                 _ => {}
             }
         }
@@ -187,21 +200,15 @@ impl ConnectionHandler for Handler {
     }
 
     fn on_behaviour_event(&mut self, frame: Arc<[u8]>) {
-        match &mut self.outbound {
-            Outbound::Open(writer) => {
-                writer.push(&frame);
-                if writer.waiting() > MAX_BUFFERED {
-                    self.fault("peer is not reading its stream");
-                }
-            }
-            Outbound::Wanted | Outbound::Opening => {
-                self.early.push_back(frame);
-                let waiting: usize = self.early.iter().map(|frame| frame.len()).sum();
-                if waiting > MAX_BUFFERED {
-                    self.fault("peer did not accept a stream");
-                }
-            }
-            Outbound::Refused | Outbound::Closed | Outbound::Disabled => {}
+        let unsent = match &self.outbound {
+            Outbound::Open(writer) => writer.waiting(),
+            Outbound::Wanted | Outbound::Opening => 0,
+            Outbound::Refused | Outbound::Closed | Outbound::Disabled => return,
+        };
+        self.queued_bytes += frame.len();
+        self.queued.push_back(frame);
+        if self.queued_bytes + unsent > MAX_BUFFERED {
+            self.fault("too many frames wait for the peer");
         }
     }
 
@@ -219,8 +226,8 @@ impl ConnectionHandler for Handler {
             }
             ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound {
                 protocol, ..
-            }) => self.opened(protocol),
-            ConnectionEvent::DialUpgradeError(_) => self.refused(),
+            }) => self.outbound = Outbound::Open(FrameWriter::new(protocol)),
+            ConnectionEvent::DialUpgradeError(_) => self.close(Outbound::Refused),
             _ => {}
         }
     }
