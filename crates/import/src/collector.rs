@@ -212,19 +212,8 @@ impl<'b> Collector<'b> {
     }
 
     fn check_limits(&self) -> Result<(), SourceError> {
-        let too_much = |what, limit| Err(SourceError::TooMuch { what, limit });
-        match (
-            self.gathered
-                .ready
-                .len()
-                .max(self.gathered.tally.entries.len()) as u64
-                > MAX_POSTS,
-            self.bytes > MAX_TEXT_BYTES,
-        ) {
-            (true, _) => too_much("posts", MAX_POSTS),
-            (_, true) => too_much("bytes of text", MAX_TEXT_BYTES),
-            _ => Ok(()),
-        }
+        let Gathered { ready, tally, .. } = &self.gathered;
+        check_size(ready.len().max(tally.entries.len()), self.bytes)
     }
 
     /// Adds a post to the preview, and returns whether the user has chosen to publish it. Of private
@@ -377,6 +366,16 @@ fn lies_in(vault: Option<&Vault>, media: &Media, downloads: bool) -> Option<Stri
     let relative = (!media.url.contains(':')).then_some(&media.url);
     let name = media.local.as_ref().or(relative)?;
     vault?.has(name).then(|| name.clone())
+}
+
+/// Fails if an import has too many posts, or too much text.
+pub(crate) fn check_size(posts: usize, text_bytes: u64) -> Result<(), SourceError> {
+    let too_much = |what, limit| Err(SourceError::TooMuch { what, limit });
+    match (posts as u64 > MAX_POSTS, text_bytes > MAX_TEXT_BYTES) {
+        (true, _) => too_much("posts", MAX_POSTS),
+        (_, true) => too_much("bytes of text", MAX_TEXT_BYTES),
+        _ => Ok(()),
+    }
 }
 
 fn first_words(item: &Item) -> String {

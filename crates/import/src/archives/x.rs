@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::read::{each, split, text};
 use crate::{
     audience,
-    collector::Collector,
+    collector::{self, Collector},
     dates,
     draft::{Draft, Excluded, Media, Reference, Text},
     error::SourceError,
@@ -65,6 +65,14 @@ fn url(id: u64) -> String {
     format!("https://x.com/i/status/{id}")
 }
 
+/// A tweet whose audience and first version may depend on later ones.
+struct Tweet {
+    id: Option<u64>,
+    parent: Option<u64>,
+    date: Option<Millis>,
+    draft: Option<Box<Draft>>,
+}
+
 /// What the other files say about the tweets.
 #[derive(Default)]
 struct Archive<'n> {
@@ -91,18 +99,16 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
         archive.load(name, collector)?;
     }
     check_parts(names, collector)?;
-    // A first pass finds the threads below withheld tweets, which share their audience.
-    let tweets = names.iter().filter(|name| has_tweets(name));
-    let mut replies = BTreeMap::new();
-    for name in tweets.clone() {
+    // A reply shares the audience of a tweet that may come later, so the drafts wait for the last one.
+    let (mut tweets, mut replies, mut text_bytes) = (Vec::new(), BTreeMap::new(), 0);
+    for name in names.iter().filter(|name| has_tweets(name)) {
         each(collector, name, |_, entry| {
-            let tweet = entry.get("tweet").unwrap_or(entry);
-            replies.extend(
-                archive
-                    .classify(tweet)
-                    .zip(id(&tweet["in_reply_to_status_id_str"])),
-            );
-            Ok(())
+            let json = entry.get("tweet").unwrap_or(entry);
+            let tweet = archive.read_tweet(json);
+            replies.extend(tweet.id.zip(tweet.parent));
+            text_bytes += (string(&json["full_text"]).len() + string(&json["text"]).len()) as u64;
+            tweets.push(tweet);
+            collector::check_size(tweets.len(), text_bytes)
         })?;
     }
     archive.hold_back_unshared();
@@ -118,21 +124,18 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
         }
     }
     let mut skipped = 0;
-    for name in tweets {
-        each(collector, name, |collector, entry| {
-            let tweet = entry.get("tweet").unwrap_or(entry);
-            match archive.draft(tweet) {
-                Some(draft) => collector.take(draft),
-                None => {
-                    skipped += 1;
-                    collector.skip(
-                        &id(&tweet["id_str"]).map(url).unwrap_or_default(),
-                        date(tweet),
-                        "it is a retweet, was deleted, or has a later version",
-                    )
-                }
+    for mut tweet in tweets {
+        match archive.finish(&mut tweet) {
+            Some(draft) => collector.take(draft)?,
+            None => {
+                skipped += 1;
+                collector.skip(
+                    &tweet.id.map(url).unwrap_or_default(),
+                    tweet.date,
+                    "it is a retweet, was deleted, or has a later version",
+                )?
             }
-        })?;
+        }
     }
     let tally = &mut collector.gathered.tally;
     if skipped > 0 {
@@ -266,10 +269,40 @@ impl<'n> Archive<'n> {
         })
     }
 
-    /// Records a tweet's audience and versions, and returns its ID.
-    fn classify(&mut self, tweet: &Value) -> Option<u64> {
-        let own = id(&tweet["id_str"])?;
+    fn read_tweet(&mut self, tweet: &Value) -> Tweet {
+        let own = id(&tweet["id_str"]);
         let date = date(tweet);
+        if let Some(own) = own {
+            self.classify(tweet, own, date);
+        }
+        Tweet {
+            id: own,
+            parent: id(&tweet["in_reply_to_status_id_str"]),
+            date,
+            draft: own.and_then(|own| self.draft(tweet, own, date).map(Box::new)),
+        }
+    }
+
+    /// Takes a tweet's draft, and adds what is known once all tweets have been read.
+    fn finish(&self, tweet: &mut Tweet) -> Option<Draft> {
+        let own = tweet.id?;
+        let excluded = self.private.get(&own).copied();
+        let draft = tweet.draft.take()?;
+        let identity = |id| Some(url(self.originals.get(&id).copied().unwrap_or(id)));
+        (excluded != Some(Excluded::NotAPost)).then(|| Draft {
+            identity: identity(own),
+            url: Some(url(own)),
+            about: tweet.parent.map(|parent| Reference {
+                identity: identity(parent),
+                url: Some(url(parent)),
+            }),
+            excluded,
+            ..*draft
+        })
+    }
+
+    /// Records a tweet's audience and versions.
+    fn classify(&mut self, tweet: &Value, own: u64, date: Option<Millis>) {
         let before = self
             .protected
             .range(..=date.unwrap_or(0))
@@ -301,7 +334,6 @@ impl<'n> Archive<'n> {
                 .filter(|first| *first != own)
                 .map(|first| (own, first)),
         );
-        Some(own)
     }
 
     /// An archive lists only changes of protection. Without any, retweets are the only evidence.
@@ -335,19 +367,16 @@ impl<'n> Archive<'n> {
                 .any(|(name, value)| is_limit(name) && value != "limited_replies")
     }
 
-    fn draft(&self, tweet: &Value) -> Option<Draft> {
-        let own = id(&tweet["id_str"])?;
+    fn draft(&self, tweet: &Value, own: u64, published: Option<Millis>) -> Option<Draft> {
         let short =
             optional(&tweet["full_text"]).unwrap_or_else(|| string(&tweet["text"]).to_owned());
-        let excluded = self.private.get(&own).copied();
         let is_replaced = versions(tweet)
             .last()
             .and_then(id)
             .is_some_and(|last| last != own);
-        if is_retweet(tweet) || is_replaced || excluded == Some(Excluded::NotAPost) {
+        if is_retweet(tweet) || is_replaced {
             return None;
         }
-        let identity = |id| Some(url(self.originals.get(&id).copied().unwrap_or(id)));
         let media = tweet["extended_entities"]
             .get("media")
             .unwrap_or(&tweet["entities"]["media"]);
@@ -361,10 +390,7 @@ impl<'n> Archive<'n> {
             "url",
             "expanded_url",
         );
-        let published = date(tweet);
         Some(Draft {
-            identity: identity(own),
-            url: Some(url(own)),
             published,
             body: Some(Text::Plain(
                 published
@@ -377,16 +403,11 @@ impl<'n> Archive<'n> {
                 .filter_map(|tag| optional(&tag["text"]))
                 .collect(),
             warning: (tweet["possibly_sensitive"] == true).then(|| "Sensitive content".to_owned()),
-            about: id(&tweet["in_reply_to_status_id_str"]).map(|parent| Reference {
-                identity: identity(parent),
-                url: Some(url(parent)),
-            }),
             media: array(media)
                 .iter()
                 .take(32)
                 .map(|one| self.media(own, one))
                 .collect(),
-            excluded,
             ..Draft::default()
         })
     }
