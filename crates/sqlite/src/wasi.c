@@ -2,6 +2,8 @@
  * builds the Unix VFS, which already arbitrates between the connections of one process. As no other
  * process exists, every file lock is granted, and shared memory is heap memory. */
 
+/* Reading a file costs a call into JavaScript, so overflow pages go through the page cache too. */
+#define SQLITE_DIRECT_OVERFLOW_READ 0
 #define _GNU_SOURCE
 #define _WASI_EMULATED_MMAN
 #include <errno.h>

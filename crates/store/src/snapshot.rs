@@ -84,10 +84,12 @@ impl Store {
 }
 
 impl crate::Reader<'_> {
-    /// The number of text messages that do not disappear.
-    pub fn lasting_messages(&self) -> Result<u32, StoreError> {
-        let sql = "SELECT count(*) FROM message WHERE text <> '' AND number NOT IN (SELECT number FROM message_detail WHERE timer IS NOT NULL)";
-        Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)
+    /// The number of text messages that do not disappear, up to a limit.
+    pub fn lasting_messages(&self, limit: u32) -> Result<u32, StoreError> {
+        let sql = "SELECT count(*) FROM (SELECT 1 FROM message WHERE text <> '' AND NOT EXISTS
+                     (SELECT 1 FROM message_detail WHERE message_detail.number = message.number AND timer IS NOT NULL) LIMIT ?)";
+        let mut count = self.conn()?.prepare_cached(sql)?;
+        Ok(count.query_row([limit], |row| row.get(0))?)
     }
 }
 

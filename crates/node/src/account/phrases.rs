@@ -12,7 +12,7 @@ use ourspace_e2ee::{
 use ourspace_protocol::account::Account;
 use ourspace_store::{Reader, StoreError};
 use ourspace_wallet::{Mnemonic, SecretKey};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use zeroize::Zeroizing;
 
 use crate::{
@@ -31,6 +31,12 @@ struct Sealed {
     ciphertext: Vec<u8>,
 }
 
+/// The part of [`Sealed`] that each timeline needs. The padded ciphertext is slow to parse.
+#[derive(Deserialize)]
+struct Sizes {
+    sizes: [usize; 2],
+}
+
 pub(crate) fn setting(account: Account) -> String {
     format!("account.phrases/{account}")
 }
@@ -40,9 +46,11 @@ pub(crate) fn recovery_setting(account: Account) -> String {
     setting(account) + "/recovery"
 }
 
-fn load(reader: &Reader<'_>, own: Account) -> Result<Option<Sealed>, StoreError> {
-    let both = reader.setting(&setting(own))?;
-    Ok(both.or(reader.setting(&recovery_setting(own))?))
+fn load<T: DeserializeOwned>(reader: &Reader<'_>, own: Account) -> Result<Option<T>, StoreError> {
+    match reader.setting(&setting(own))? {
+        None => reader.setting(&recovery_setting(own)),
+        both => Ok(both),
+    }
 }
 
 fn file_key(key: &SecretKey, salt: &[u8]) -> Key {
@@ -74,11 +82,11 @@ fn seal(key: &SecretKey, entropy: [&[u8]; 2]) -> Result<Sealed, StoreError> {
 
 /// Whether the recovery phrase has yet to be saved.
 pub(crate) fn are_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
-    Ok(load(reader, own)?.is_some_and(|one| one.sizes[0] > 0))
+    Ok(load(reader, own)?.is_some_and(|Sizes { sizes }| sizes[0] > 0))
 }
 
 pub(crate) fn is_any_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
-    Ok(load(reader, own)?.is_some())
+    Ok(load::<Sizes>(reader, own)?.is_some())
 }
 
 /// The recovery phrase and the successor phrase, each until it is saved.

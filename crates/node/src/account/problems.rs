@@ -325,7 +325,7 @@ fn are_phrases_due(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
         && (!IN_BROWSER
             || reader.counts(own)?.posts > 0
             || reader.private()?.count_posts(own)? > 0
-            || reader.lasting_messages()? > 0))
+            || reader.lasting_messages(1)? > 0))
 }
 
 fn is_unproven(reader: &Reader<'_>) -> Result<bool, IdentityError> {

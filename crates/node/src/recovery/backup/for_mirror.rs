@@ -114,7 +114,7 @@ pub(super) fn append(
         hash: hash(file).map_err(failed())?,
         key,
         lineage,
-        messages: home.store().read()?.lasting_messages()?.into(),
+        messages: home.store().read()?.lasting_messages(u32::MAX)?.into(),
         extends: None,
     })
 }
