@@ -306,9 +306,11 @@ onPage("main", (main, signal) => {
   signal.addEventListener("abort", () => coming.disconnect());
 });
 
-// A post's menu opens upward if there is more room there.
+// A post's menu opens upward if there is more room there. After a swap, its items are a comment until then.
 document.addEventListener("click", ({ target }) => {
   const menu = target.closest(".post .menu");
+  const items = menu?.lastElementChild;
+  if (items && !items.firstElementChild) items.innerHTML = items.firstChild.data.slice("menu".length);
   menu?.classList.toggle("up", menu.getBoundingClientRect().top > innerHeight / 2);
 });
 // Menus close when one looks elsewhere.

@@ -9,6 +9,8 @@ const PREFETCH_MS = 3000;
 const SCROLL_DELAY_MS = 200;
 /** What the templates mark as not needed for the first frame. Users' text cannot match, because its angle brackets are escaped. */
 const LATER = /<!--later (\w+)-->.*?<!--\/\1-->/gs;
+/** A post's menu has half of its elements. Without these, it is one comment until `app.js` opens it. */
+const MENU_ENDS = /(<!--menu)-->|<!--\/menu(-->)/g;
 /** `DOMParser` would make elements of this, which forms would submit. */
 const NOSCRIPT = /<noscript>.*?<\/noscript>/gs;
 
@@ -85,6 +87,7 @@ async function load(url, purpose, signal) {
       const later = [];
       const first = (await response.text())
         .replace(NOSCRIPT, "")
+        .replace(MENU_ENDS, "$1$2")
         .replace(LATER, (part) => `<template data-part-number="${later.push(part) - 1}"></template>`);
       const page = new DOMParser().parseFromString(first, "text/html");
       return { url, later, page: isSwappable(page) && edition(page) === edition(document) ? page : undefined };
@@ -96,13 +99,13 @@ async function load(url, purpose, signal) {
   return { url };
 }
 
-/** Loads the page's scripts and style sheets. A new sheet applies only once the page is shown. @param {Document} page */
+/** Loads the page's scripts and style sheets. A sheet stays, since removing it would restyle everything. @param {Document} page */
 function loadAssets(page) {
   const scripts = [...page.querySelectorAll("main script[src]")].map((script) => import(script.getAttribute("src") ?? ""));
   const sheets = [...page.querySelectorAll("[rel=stylesheet]")].map(async (sheet) => {
     const href = sheet.getAttribute("href") ?? "";
     if (document.head.querySelector(`[rel=stylesheet][href="${href}"]`)) return;
-    const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href, media: "not all" });
+    const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href });
     await new Promise((onload, onerror) => document.head.append(Object.assign(link, { onload, onerror })));
   });
   return Promise.all([...scripts, ...sheets]);
@@ -110,18 +113,15 @@ function loadAssets(page) {
 
 /** @param {Document} page */
 function swap(page) {
-  for (const sheet of /** @type {NodeListOf<HTMLLinkElement>} */ (document.head.querySelectorAll("[rel=stylesheet]"))) {
-    const media = page.querySelector(`[href="${sheet.getAttribute("href")}"]`) ? "" : "not all";
-    if (sheet.media !== media) sheet.media = media;
-  }
   for (const unused of page.querySelectorAll("main script, main link")) unused.remove();
   for (const dialog of document.querySelectorAll("dialog.zoom, dialog.emoji")) /** @type {HTMLDialogElement} */ (dialog).close();
+  // This goes first: moving a `select` has Chromium lay out whatever has changed, and so the old page.
+  document.querySelector("main")?.replaceWith(page.querySelector("main") ?? "");
   document.title = page.title;
-  document.body.dataset.heard = page.body.dataset.heard;
+  Object.assign(document.body.dataset, page.body.dataset);
   if (html.dataset.look !== page.documentElement.dataset.look) html.dataset.look = page.documentElement.dataset.look ?? "";
   const items = [...page.querySelectorAll(".rail > *")];
   document.querySelectorAll(".rail > *").forEach((item, at) => item.isEqualNode(items[at]) || item.replaceWith(items[at]));
-  document.querySelector("main")?.replaceWith(page.querySelector("main") ?? "");
 }
 
 /** Puts in the parts that `load` has left out. @param {HTMLElement} main @param {string[]} later */

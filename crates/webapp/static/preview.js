@@ -36,6 +36,8 @@ async function save(copy) {
   const html = (await response.text())
     .replace("<main ", "<main data-stored ")
     .replace(/<p class="read".*?<\/p>/, "")
+    // As in `navigation.js`, a post's menu is a comment until it is opened.
+    .replace(/(<!--menu)-->|<!--\/menu(-->)/g, "$1$2")
     // Without these, the first live update replaces every post, and so its age.
     .replace(/ (data-heard|data-state)="[^"]*"/g, ' $1=""');
   if (response.status !== 200 || !html.includes('class="rail"')) return;

@@ -168,6 +168,8 @@ fn pages_are_swapped_in_the_browser() {
     for number in 1..=30 {
         bea.post(&[&format!("Note {number}.")]);
     }
+    bea.post(&["Lunch?", "--poll", "Pizza", "--poll", "Sushi"]);
+    crate::events::answers::create(&bea.shell, &["--audience", "public"]);
     crate::tox::follow_each_other(&ada, &bea);
     crate::tox::send(&bea, &ada.account, "Are you coming?");
     until("the message", || {

@@ -42,6 +42,32 @@ assert.deepEqual(await state(), ["false", null, ""]);
 await like.click();
 await post(30).locator("[action$=unlike]").waitFor();
 
+// So do a vote and an answer.
+async function isShownAtOnce(action, control, look, shown) {
+  const before = await look();
+  const held = new Promise((resolve) => page.route(`**/do/${action}`, resolve, { times: 1 }));
+  await control.click();
+  assert.equal(await look(), shown);
+  await (await held).abort();
+  await page.locator("form[aria-busy]").waitFor({ state: "detached" });
+  await page.locator("#said:not(:empty)").waitFor();
+  assert.equal(await look(), before);
+  await control.click();
+}
+const sushi = page.locator(".poll .check", { hasText: "Sushi" });
+await sushi.click();
+await isShownAtOnce("vote", page.locator(".poll button"), () => sushi.evaluate((row) => getComputedStyle(row, "::after").content), '"✓"');
+await page.locator(".result", { hasText: "Sushi ✓" }).waitFor();
+const going = page.locator(".event [value=going]");
+await isShownAtOnce("answer", going, () => going.getAttribute("aria-pressed"), "true");
+await page.locator(".event form:not([aria-busy]) [value=going][aria-pressed=true]").waitFor();
+
+// A swapped page builds a post's menu when it is opened.
+assert.equal(await post(29).locator(".menu a").count(), 0);
+await post(29).locator(".menu summary").click();
+await post(29).getByRole("button", { name: "Bookmark" }).click();
+await post(29).locator("[action$=unbookmark]").waitFor({ state: "attached" });
+
 // A touch prefetches the page, but does not mark a conversation as read.
 const purposes = [];
 page.on("request", (request) => request.method() === "GET" && request.headers()["x-visit"] && purposes.push(request.headers()["x-visit"]));
