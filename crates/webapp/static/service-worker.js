@@ -15,7 +15,7 @@ const CACHE_PREFIX = `ourspace ${FOLDER.pathname} `;
 const LATE = /^(rest|help|\w\w)\.bin$/;
 /** @type {Map<string, Promise<void>>} */
 const downloads = new Map();
-/** The pages' styles and scripts, by their paths in the repository. @type {Promise<Record<string, string>> | undefined} */
+/** The pages' styles and scripts, and the worker's modules, by their paths in the repository. @type {Promise<Record<string, string>> | undefined} */
 let assets;
 /** The default avatars, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
 const faces = new Map();
@@ -94,14 +94,14 @@ async function store(cache, name) {
   await cache.put(name, new Response(body, { headers: { "Content-Type": type } }));
 }
 
-/** One of the pages' styles, scripts or icons. @param {string} name @param {boolean} isVersioned Whether its URL changes with the bundle. */
+/** A style, script or icon. @param {string} name @param {boolean} isVersioned Whether its URL changes with the bundle. */
 async function asset(name, isVersioned) {
   assets ??= bundled("assets.bin").then((pack) => pack.json());
   const texts = await assets.catch((error) => {
     assets = undefined;
     throw error;
   });
-  const text = texts[`crates/web/assets/${name}`];
+  const text = texts[`crates/web/assets/${name}`] ?? texts[`crates/webapp/static/${name}`];
   if (text === undefined && !Object.hasOwn(FILES, name)) return new Response(null, { status: 404 });
   const type = `text/${name.endsWith(".css") ? "css" : "javascript"}; charset=utf-8`;
   const { body, headers } = text === undefined ? await bundled(name) : new Response(text, { headers: { "Content-Type": type } });
@@ -160,6 +160,7 @@ function route(event) {
   // This is the app's CSRF protection: a tab gets only the shell, and only the app may navigate its frame.
   if (request.destination === "document") return isPage ? Response.redirect(FOLDER, 303) : name ? undefined : shell(url);
   if (request.mode === "navigate" && !(isPage && request.referrer.startsWith(FOLDER.href))) return Response.error();
+  if (url.pathname.startsWith(FOLDER.pathname) && /^\w+\.js$/.test(name)) return asset(name, false);
   return respond(event, url.pathname.slice(isPage ? PAGES.length : 0) + url.search).catch(() => Response.error());
 }
 

@@ -9,18 +9,20 @@ import { LATE_FILES, Phone } from "./phone.mjs";
 const FIRST_DOWNLOAD_BYTES = 3_500_000;
 
 test("a newcomer chats after 3.5 MB, and a page that needs more waits for it", { timeout: 300_000 }, async (t) => {
-  const host = Object.assign(await staticHost(t), { withheld: LATE_FILES.filter((name) => name !== "es.bin") });
-  const { ada, invite } = await club(t, host.url);
+  // Chromium caches nothing from a host whose certificate it does not trust.
+  const host = Object.assign(await staticHost(t, { isPlain: true }), { withheld: LATE_FILES.filter((name) => name !== "es.bin") });
+  const { ada, invite } = await club(t);
+  const onHost = async (...flags) => `${host.url}#${(await invite(...flags)).split("#")[1]}`;
   const { id: group } = await ada.run("chat", "create", "Choir");
   const bea = new Phone(t, { locale: "es" });
-  await bea.answer(await invite("--group", group), "Bea");
+  await bea.answer(await onHost("--group", group), "Bea");
   // If this hangs, joining needs a late function: run `cargo xtask webapp --profile`.
   await bea.arrive();
   await bea.send(group, "Hola");
   await ada.sees("Hola", "message", "list", group);
   t.diagnostic(`${host.sentBytes} bytes`);
   assert.ok(host.sentBytes <= FIRST_DOWNLOAD_BYTES);
-  const cy = await new Phone(t).join(await invite(), "Cy");
+  const cy = await new Phone(t).join(await onHost(), "Cy");
   await cy.send(ada.account, "Hello");
   await ada.sees("Hello", "message", "list", cy.account);
 

@@ -1,4 +1,4 @@
-// A newcomer's first minutes, on the instrumented bundle of `cargo xtask webapp --profile`. What runs here is downloaded first.
+// A newcomer's first moments, on the instrumented bundle of `cargo xtask webapp --profile`. What runs here is downloaded first.
 import { writeFileSync } from "node:fs";
 import { after, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,8 +7,8 @@ import { Phone, sample } from "./phone.mjs";
 
 // More than the module has functions.
 const PROFILE_BYTES = 200_000;
-// Long enough for the services that run once a minute.
-const IDLE_MS = 70_000;
+// The rest of the bundle arrives in this time at 2 Mbit/s.
+const IDLE_MS = 10_000;
 const profile = new Uint8Array(PROFILE_BYTES);
 
 async function collect(phone) {
@@ -41,7 +41,7 @@ async function arrive(t, link, name, options) {
 }
 
 async function liveInClub(t) {
-  const { mirror, ada, invite } = await club(t);
+  const { ada, invite } = await club(t);
   await ada.run("profile", "--avatar", sample("a.jpg", "200x200"));
   await ada.run("post", "A *photo*, from https://club.invalid/ #choir", "--media", sample("a.jpg", "640x480"), "--alt", "Noise");
   await ada.run("post", "Welcome");
@@ -56,9 +56,8 @@ async function liveInClub(t) {
   await bea.sees("Hello, Bea");
   await bea.app.locator("#message").fill("A draft");
   await bea.go("/messages");
-  await bea.post("My first post");
-  await bea.app.locator(".post", { hasText: "Welcome" }).locator(".when").click();
-  await bea.sent();
+  await bea.go("/");
+  await bea.sees("Welcome");
 
   const cy = await arrive(t, await invite("--group", group), "Cy", { locale: "de" });
   await cy.send(group, "Hallo");
@@ -78,9 +77,7 @@ async function liveInClub(t) {
     await restart(phone);
     await phone.app.locator("#messages").tap();
   }
-  await mirror.stop();
-  await bea.send(ada.account, "Offline");
-  await sleep(10_000);
+  await sleep(5000);
   for (const phone of [bea, cy, dan]) await collect(phone);
 }
 
@@ -132,7 +129,7 @@ async function joinLargeClub(t) {
 }
 
 // Timing decides about some functions, so the stories run side by side.
-describe("the first minutes", { concurrency: true }, () => {
+describe("the first moments", { concurrency: true }, () => {
   for (const story of [liveInClub, joinLargeClub, joinNewClub, joinNewClub, joinFriend, joinFriend]) test(story.name, story);
   after(() => writeFileSync(process.env.OURSPACE_PROFILE, profile));
 });

@@ -16,6 +16,19 @@ const COMPRESS: &str = "import brotli, sys; data = sys.stdin.buffer.read(); \
     packed = brotli.compress(data, quality=int(sys.argv[1]), lgwin=24); \
     sys.stdout.buffer.write(len(data).to_bytes(4, 'little') + packed)";
 const HELP: [&str; 3] = ["docs/guide", "docs/how-to", "docs/reference"];
+/// The worker's modules. It starts only under the service worker, which unpacks them.
+const WORKER_MODULES: [&str; 10] = [
+    "blocks.js",
+    "channels.js",
+    "disk.js",
+    "fetch.js",
+    "files.js",
+    "journal.js",
+    "memory.js",
+    "node.js",
+    "parts.js",
+    "storage.js",
+];
 
 pub(super) fn compress(from: &Path, to: &Path, quality: u8) -> Result<()> {
     succeed(
@@ -27,11 +40,15 @@ pub(super) fn compress(from: &Path, to: &Path, quality: u8) -> Result<()> {
     )
 }
 
-/// Writes the pages' scripts and styles, the help, and each language but English.
+/// Writes the scripts and styles, the help, and each language but English.
 pub(super) fn write_all(out: &Path) -> Result<()> {
     let mut assets = list(&["crates/web/assets"], &["js", "css"])?;
     assets.push("crates/web/assets/reader/ethereum.js".to_owned());
     assets.retain(|path| !super::ASSETS.iter().any(|name| path.ends_with(name)));
+    for name in WORKER_MODULES {
+        fs::remove_file(out.join(name))?;
+        assets.push(format!("crates/webapp/static/{name}"));
+    }
     write(&out.join("assets.bin"), assets)?;
     write(&out.join("help.bin"), list(&HELP, &["md"])?)?;
     for tag in ["de", "es", "ar"] {

@@ -108,9 +108,14 @@ impl References {
         relocations.filter_map(|(_, symbol)| self.symbols.get(*symbol))
     }
 
-    /// The indexes of the functions that this code calls, or takes the address of.
+    /// The indexes of the functions that this code calls, takes the address of, or names in a vtable.
     pub(super) fn callees(&self, code: &Range<usize>) -> impl Iterator<Item = usize> {
-        self.within(code).filter_map(|symbol| match symbol {
+        let data = self.within(code).filter_map(|symbol| match symbol {
+            Symbol::Data(bytes) => Some(self.within(bytes)),
+            _ => None,
+        });
+        let symbols = self.within(code).chain(data.flatten());
+        symbols.filter_map(|symbol| match symbol {
             Symbol::Function(index) => Some(*index),
             _ => None,
         })

@@ -24,9 +24,31 @@ const MIN_LATE_BYTES: usize = 40;
 /// A helper up to this size stays with its caller, since other data or timing would have run it.
 const MAX_HELPER_BYTES: usize = 192;
 /// So do the helpers from these modules, whatever their size.
-const HELPER_MODULES: [&str; 2] = ["core::slice::sort", "hashbrown"];
-/// Code that only a mirror's timing runs.
-const ALWAYS_EARLY: &str = "libp2p_identify";
+const HELPER_MODULES: [&str; 9] = [
+    "alloc::collections",
+    "alloc::sync",
+    "alloc::vec",
+    "core::ptr::drop_in_place",
+    "core::slice::sort",
+    "futures_",
+    "hashbrown",
+    "smallvec",
+    "tokio",
+];
+/// The network's timing decides which parts of these modules a join runs.
+const EARLY_MODULES: [&str; 9] = [
+    "libp2p",
+    "multistream_select",
+    "ourspace_node::community_sync",
+    "ourspace_node::sync::mirror",
+    "ourspace_node::sync::network",
+    "ourspace_node::sync::notices",
+    "ourspace_p2p",
+    "ourspace_protocol::machine",
+    "yamux",
+];
+/// The limit for the helpers of those modules.
+const MAX_NETWORK_HELPER_BYTES: usize = 3_000;
 const FEATURES: [&str; 8] = [
     "bulk-memory",
     "extended-const",
@@ -46,13 +68,22 @@ struct Function {
 
 impl Function {
     fn name_hash(&self) -> String {
-        format!("{:08x}", crc32fast::hash(self.name.as_bytes()))
+        // LLVM numbers the copies of a function differently in each build.
+        let name = self.name.split(" (.").next().unwrap_or_default();
+        format!("{:08x}", crc32fast::hash(name.as_bytes()))
     }
 
-    fn is_helper(&self) -> bool {
+    fn is_in(&self, modules: &[&str]) -> bool {
         let name = self.name.trim_start_matches('<');
-        self.bytes.len() <= MAX_HELPER_BYTES
-            || HELPER_MODULES.iter().any(|module| name.starts_with(module))
+        modules.iter().any(|module| name.starts_with(module))
+    }
+
+    fn is_helper_of(&self, caller: &Self) -> bool {
+        let limit = match caller.is_in(&EARLY_MODULES) {
+            true => MAX_NETWORK_HELPER_BYTES,
+            false => MAX_HELPER_BYTES,
+        };
+        self.bytes.len() <= limit || self.is_in(&HELPER_MODULES)
     }
 }
 
@@ -154,14 +185,14 @@ impl Module {
 
     /// The positions of the functions that have run, and of their small helpers.
     fn with_helpers(&self, profile: &[u8]) -> BTreeSet<usize> {
-        let is_root =
-            |at: &usize| profile[*at] != 0 || self.functions[*at].name.contains(ALWAYS_EARLY);
+        let is_root = |at: &usize| profile[*at] != 0 || self.functions[*at].is_in(&EARLY_MODULES);
         let mut next = Vec::from_iter((0..self.functions.len()).filter(is_root));
         let mut needed = BTreeSet::from_iter(next.clone());
         while let Some(caller) = next.pop() {
-            let callees = self.references.callees(&self.functions[caller].bytes);
+            let caller = &self.functions[caller];
+            let callees = self.references.callees(&caller.bytes);
             for callee in callees.filter_map(|index| index.checked_sub(self.imports)) {
-                if self.functions[callee].is_helper() && needed.insert(callee) {
+                if self.functions[callee].is_helper_of(caller) && needed.insert(callee) {
                     next.push(callee);
                 }
             }

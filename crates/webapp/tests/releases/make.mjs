@@ -5,9 +5,9 @@
 // The bundle and the program are the release's, and `cargo xtask peers` prints the folder. Run it once per release,
 // never to make a test pass. The keys in the archive are for tests only.
 import assert from "node:assert/strict";
-import { resolve } from "node:path";
 import { test } from "node:test";
-import { BUNDLE, club, staticHost, until } from "../native.mjs";
+import { Disk } from "../../static/disk.js";
+import { club, staticHost, until } from "../native.mjs";
 import { Phone, sample } from "../phone.mjs";
 import { dumpStorage, writeArchive } from "./archive.mjs";
 
@@ -102,7 +102,6 @@ async function leaveDraft(bea, text) {
  * @param {string} base64 The app's file system.
  */
 async function blankReserve(base64) {
-  const { Disk } = await import(resolve(BUNDLE, "disk.js"));
   const image = Buffer.from(base64, "base64");
   /** @type {Omit<import("../../static/blocks.js").AccessHandle, "close">} */
   const handle = {
