@@ -1,8 +1,8 @@
 //! `cargo xtask bench`: runs all benchmarks, or the named ones. They measure the release build, or
 //! with `--dev` the one that `cargo run` makes. They receive the arguments after `--`.
 //!
-//! A benchmark is a binary of `ourspace-bench` or `ourspace-sim`. It prints its results next to a
-//! limit or a third-party baseline.
+//! A benchmark is a binary of `ourspace-bench` or `ourspace-sim`, or a script that drives a browser. It prints
+//! its results next to a limit or a third-party baseline.
 
 use std::{path::PathBuf, process::ExitCode};
 
@@ -11,7 +11,7 @@ use cargo_metadata::{Metadata, MetadataCommand};
 
 use crate::{
     peers::{Peers, Tier, beside, debian},
-    run,
+    run, webapp,
 };
 
 /// Packages whose binaries are benchmarks.
@@ -35,6 +35,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let peers = Peers::install(Tier::Full)?;
     for (package, name) in &benches {
         println!("\n== {name}");
+        if package.ends_with(".mjs") {
+            webapp::bench(package, is_dev)?;
+            continue;
+        }
         // It runs Cargo, which would rebuild dependencies because of our package variables.
         let mut bench = run::like_cargo(build(package, name, is_dev)?);
         bench.args(passed_on).env_remove("MALLOC_CONF");
@@ -61,7 +65,7 @@ fn build(package: &str, name: &str, is_dev: bool) -> Result<PathBuf> {
     Ok(run::target_dir()?.join(folder).join(name))
 }
 
-/// The package and name of each benchmark.
+/// The package or script of each benchmark, and its name.
 fn benches(metadata: &Metadata) -> Vec<(String, String)> {
     let packages = metadata.workspace_packages();
     let packages = packages.iter().filter(|package| {
@@ -73,6 +77,7 @@ fn benches(metadata: &Metadata) -> Vec<(String, String)> {
             let programs = package.targets.iter().filter(|target| target.is_bin());
             programs.map(|target| (package.name.to_string(), target.name.clone()))
         })
+        .chain(webapp::BENCHMARKS.map(|(name, script)| (script.to_owned(), name.to_owned())))
         .collect()
 }
 

@@ -81,13 +81,13 @@ pub(crate) fn build() -> Result<PathBuf> {
     assemble("webapp", &parts, packs::BEST)
 }
 
-/// Finds out which functions a newcomer's first minutes run.
+/// Finds out which functions a newcomer's first moments run.
 fn profile() -> Result<()> {
     let module = node_module()?;
     let parts = [("node.bin", module.instrument()?)];
     let bundle = assemble("webapp-profile", &parts, packs::FAST)?;
-    let profile = tempfile::NamedTempFile::new()?;
-    succeed(in_browsers("profile.mjs", &bundle)?.env("OURSPACE_PROFILE", profile.path()))?;
+    let profile = bundle.with_extension("bin");
+    succeed(in_browsers("profile.mjs", &bundle)?.env("OURSPACE_PROFILE", &profile))?;
     module.record(&fs::read(profile)?)
 }
 
@@ -202,6 +202,22 @@ fn released() -> Result<PathBuf> {
 pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
     succeed(in_browsers("*.test.mjs", &bundle)?.env(RELEASED_VARIABLE, released()?))
+}
+
+/// The benchmarks that drive a browser, each with its script.
+pub(crate) const BENCHMARKS: [(&str, &str); 2] =
+    [("browser", "bench.mjs"), ("walk", "walk/main.mjs")];
+
+/// Runs one of the [`BENCHMARKS`].
+pub(crate) fn bench(script: &str, is_dev: bool) -> Result<()> {
+    let mut node = in_browsers(script, &for_package()?)?;
+    if !is_dev {
+        let build = "build --release -p ourspace --features jemalloc";
+        succeed(run::cargo().args(build.split(' ')))?;
+        let program = run::target_dir()?.join("release/ourspace");
+        node.env("OURSPACE_PROGRAM", program);
+    }
+    succeed(node.env(RELEASED_VARIABLE, released()?))
 }
 
 /// The command that runs some scripts of the tests' folder, after it has built and installed what they need.

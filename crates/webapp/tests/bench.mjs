@@ -1,4 +1,4 @@
-// Measures times, traffic and memory. It runs like the tests, with `node --test`.
+// Measures times, traffic and memory. Run it with `cargo xtask bench browser`.
 import { execFileSync, execSync, spawn } from "node:child_process";
 import { dirname, join } from "node:path";
 import { test } from "node:test";

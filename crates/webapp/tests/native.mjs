@@ -115,7 +115,8 @@ export async function club(t, url, hosts = []) {
   mirror.url = new URL((await mirror.run("host")).mirror.https.origin);
   mirror.flags.splice(-1, 1, mirror.url.port);
   const ada = new Computer(t, hosts[1]);
-  ada.account = (await ada.run("init", "--yes")).account;
+  const { account, words } = await ada.run("init", "--yes");
+  Object.assign(ada, { account, phrase: words.join(" ") });
   await ada.run("profile", "--name", "Ada <b>");
   await ada.start();
   await ada.run("host", "add", (await mirror.run("host", "pair")).code);
