@@ -27,6 +27,9 @@ export class Exchange {
   #demand = new Queue();
   #body;
   #offset = 0;
+  /** A head with a length, which waits for the first chunk. @type {[number, [string, string][]] | undefined} */
+  #head;
+  #length = 0;
 
   /** @param {MessagePort} port @param {Blob} [body] */
   constructor(port, body) {
@@ -40,10 +43,23 @@ export class Exchange {
     return new Uint8Array(await this.#body.slice(this.#offset, (this.#offset += CHUNK_BYTES)).arrayBuffer());
   }
 
-  /** @param {Uint8Array<ArrayBuffer>} chunk */
+  /** @param {[number, [string, string][]]} head The status and the headers. */
+  respond(head) {
+    this.#length = Number(head[1].find(([name]) => name === "content-length")?.[1]);
+    if (this.#length) this.#head = head;
+    else this.port.postMessage({ head });
+  }
+
+  /** A page takes one message, since each costs a turn of two threads. @param {Uint8Array<ArrayBuffer>} chunk */
   async write(chunk) {
-    this.port.postMessage({ chunk }, [chunk.buffer]);
-    if (!(await this.#demand.next())) throw new Error("the page has canceled its request");
+    const finished = chunk.length === this.#length;
+    this.port.postMessage({ head: this.#head, chunk, finished }, [chunk.buffer]);
+    this.#head = undefined;
+    if (!finished && !(await this.#demand.next())) throw new Error("the page has canceled its request");
+  }
+
+  finish() {
+    this.port.postMessage({ head: this.#head, finished: true });
   }
 
   close() {

@@ -274,11 +274,12 @@ function receive(port, settled) {
     const body = new ReadableStream({ start: (own) => (controller = own), pull: () => port.postMessage(true), cancel: close });
     unfinished.add(abort);
     settled.addEventListener("abort", abort);
-    port.onmessage = ({ data: { head, chunk, finished } }) => {
+    port.onmessage = ({ data: { head, chunk, finished, closed } }) => {
       settled.removeEventListener("abort", abort);
-      if (head) return resolve({ status: head[0], headers: new Headers(head[1]), body });
-      if (chunk) return controller.enqueue(chunk);
-      if (!finished) return abort();
+      if (closed) return abort();
+      if (head) resolve({ status: head[0], headers: new Headers(head[1]), body });
+      if (chunk) controller.enqueue(chunk);
+      if (!finished) return;
       close();
       controller.close();
     };

@@ -29,7 +29,7 @@ const late = new LateCode();
 /** @param {number} milliseconds */
 const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 /** @param {number} handle */
-const portOf = (handle) => /** @type {Exchange} */ (channels.get(handle)).port;
+const exchangeOf = (handle) => /** @type {Exchange} */ (channels.get(handle));
 
 /** @param {Exchange | Socket} channel */
 function register(channel) {
@@ -40,7 +40,7 @@ function register(channel) {
 /** In the order of `Operation` in `src/ffi.rs`. @type {Record<string, import("./node.js").Operation>} */
 const operations = {
   accept: () => requests.next(),
-  respond: (handle, head) => portOf(handle).postMessage({ head: JSON.parse(decoder.decode(head)) }),
+  respond: (handle, head) => exchangeOf(handle).respond(JSON.parse(decoder.decode(head))),
   async connect(_handle, url) {
     const socket = new Socket(decoder.decode(url));
     await socket.opened;
@@ -48,7 +48,7 @@ const operations = {
   },
   read: (handle) => channels.get(handle)?.read(),
   write: (handle, bytes) => channels.get(handle)?.write(bytes),
-  finish: (handle) => portOf(handle).postMessage({ finished: true }),
+  finish: (handle) => exchangeOf(handle).finish(),
   close(handle) {
     channels.get(handle)?.close();
     channels.delete(handle);

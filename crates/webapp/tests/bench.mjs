@@ -78,13 +78,13 @@ async function tapped(phone, selector, touchMs) {
 const TOUR = { list: "#messages", conversation: "#conversations > [id^=c-]", timeline: ".rail > a:nth-child(2)", thread: ".post .when" };
 const TOUCH_MS = 80;
 
-async function pageChanges(phone, touchMs) {
-  const times = Object.fromEntries(Object.keys(TOUR).map((page) => [page, []]));
-  for (let round = 0; round <= 5; round++)
-    for (const [page, selector] of Object.entries(TOUR)) times[page].push(await sleep(1000).then(() => tapped(phone, selector, touchMs)));
-  // The first round also loads the pages' scripts.
-  return Object.fromEntries(Object.entries(times).map(([page, all]) => [page, middle(all.slice(1))]));
+async function tour(phone, touchMs) {
+  const times = {};
+  for (const [page, selector] of Object.entries(TOUR)) times[page] = await sleep(1000).then(() => tapped(phone, selector, touchMs));
+  return times;
 }
+
+const medians = (rounds) => Object.fromEntries(Object.keys(rounds[0]).map((name) => [name, middle(rounds.map((round) => round[name]))]));
 
 // Runs in each frame. It notes when a timeline has been painted, when its composer's script has kept some typing, and when the node's posts show.
 function markStart() {
@@ -102,35 +102,53 @@ function markStart() {
   })();
 }
 
+// It needs `markStart`, and a phone that shows the timeline.
+async function restart(phone) {
+  await sleep(6000);
+  await phone.page.reload({ waitUntil: "commit" });
+  await sleep(5000);
+  return until("the start", () => phone.page.evaluate(() => Object.keys(self.marks ?? {}).length === 3 && self.marks));
+}
+
 async function starts(phone) {
   await phone.go("/");
   await phone.page.addInitScript(markStart);
-  const all = [];
-  while (all.length < 5) {
-    await sleep(6000);
-    await phone.page.reload({ waitUntil: "commit" });
-    await sleep(5000);
-    all.push(await until("the start", () => phone.page.evaluate(() => Object.keys(self.marks ?? {}).length === 3 && self.marks)));
-  }
-  return Object.fromEntries(Object.keys(all[0]).map((name) => [name, middle(all.map((marks) => marks[name]))]));
+  const rounds = [];
+  while (rounds.length < 5) rounds.push(await restart(phone));
+  return medians(rounds);
 }
 
 test("beside the last release, CPU slowed 4 times, 1000 posts", async (t) => {
-  for (const [name, bundle] of Object.entries({ released: process.env.OURSPACE_RELEASED_WEBAPP, current: BUNDLE })) {
+  const phones = [];
+  for (const bundle of [BUNDLE, process.env.OURSPACE_RELEASED_WEBAPP]) {
     const host = Object.assign(await staticHost(t), { bundle });
     const { ada, invite } = await club(t, host.url);
     await publish(ada, 1000);
     const phone = await new Phone(t).join(await invite(), "Bea");
     await phone.sees("Post 0.");
     for (let number = 0; number < 20; number++) await ada.run("message", "send", phone.account, `Message ${number}`);
-    await sleep(20_000);
-    const throttle = spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]);
-    t.after(() => throttle.kill());
-    t.diagnostic(`${name}, touch: ${JSON.stringify(await pageChanges(phone, TOUCH_MS))}`);
-    t.diagnostic(`${name}, click: ${JSON.stringify(await pageChanges(phone, 0))}`);
-    t.diagnostic(`${name}, start: ${JSON.stringify(await starts(phone))}`);
+    // This loads the pages' scripts.
+    await tour(phone, 0);
+    phones.push(phone);
+  }
+  await sleep(20_000);
+  const throttle = spawn(process.execPath, ["-e", THROTTLE, ...phones.flatMap((phone) => phone.renderers())]);
+  // The phones take turns, since a shared machine's speed drifts.
+  async function compare(what, measure) {
+    const rounds = [[], []];
+    while (rounds[1].length < 5) for (const at of [0, 1]) rounds[at].push(await measure(phones[at]));
+    const [current, released] = rounds.map(medians);
+    const ratio = (name) => (current[name] / released[what === "start" ? "live" : name]).toFixed(2);
+    for (const name in current) t.diagnostic(`${what}, ${name}: ${current[name]} ms, released ${released[name]} ms, ${ratio(name)}×`);
+  }
+  try {
+    await compare("touch", (phone) => tour(phone, TOUCH_MS));
+    await compare("click", (phone) => tour(phone, 0));
+    for (const phone of phones) await phone.go("/").then(() => phone.page.addInitScript(markStart));
+    await compare("start", restart);
+  } finally {
     throttle.kill();
-    await phone.kill();
+    for (const phone of phones) await phone.kill();
   }
 });
 
