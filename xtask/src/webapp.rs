@@ -151,7 +151,7 @@ fn fill_in_texts(script: &Path) -> Result<()> {
             BTreeMap::from_iter(messages.map(|(key, text)| (key.to_owned(), text.to_owned()))),
         );
     }
-    let texts = format!("TEXTS = {}", serde_json::to_string_pretty(&languages)?);
+    let texts = format!("TEXTS = {}", serde_json::to_string(&languages)?);
     Ok(fs::write(
         script,
         fs::read_to_string(script)?.replace("TEXTS = {}", &texts),

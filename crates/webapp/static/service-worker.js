@@ -12,7 +12,7 @@ const PAGES = `${FOLDER.pathname}_`;
 const ASSETS = `/assets/${VERSION.slice(0, 12)}/`;
 const CACHE_PREFIX = `ourspace ${FOLDER.pathname} `;
 /** What a first visit downloads only after its first page, or when the node asks for it. */
-const LATE = /^(rest|help|\w\w)\.bin$/;
+const LATE = /^((rest|help|\w\w)\.bin|icon-\d+\.png|push-worker\.js)$/;
 /** @type {Map<string, Promise<void>>} */
 const downloads = new Map();
 /** The pages' styles and scripts, and the worker's modules, by their paths in the repository. @type {Promise<Record<string, string>> | undefined} */

@@ -92,14 +92,13 @@ export async function generate(t, random, scale) {
   await times("events", () => api("POST", "/calendar/events", { title: random.name(), start: "2041-07-04" }));
   await times("groups", async () => say(api, (await api("POST", "/chats", { name: random.name() })).id));
   await times("waiting", () => say(api, cy.account));
-  await times("follows", () => api("PUT", `/follows/${random.address()}`, {}));
   const { id: party } = await bob.run("event", "create", "Party", "--start", "2041-07-04");
   const { id: theirs } = await bob.run("post", "The last post");
   await ada.sees("The last post", "timeline", "--account", bob.account);
   const posts = await ada.run("timeline", "--account", bob.account, "--limit", `${USUAL.likes * scale}`);
   await times("likes", (number) => api("POST", "/items", { like: `ourspace:${bob.account}/${posts.at(-1 - number).id}` }));
   await times("bookmarks", (number) => api("PUT", `/bookmarks/${bob.account}/${posts[number].id}`));
-  await ada.run("host", "wait");
+  await times("follows", () => api("PUT", `/follows/${random.address()}`, {}));
   const values = { me: ada.account, bob: bob.account, cy: cy.account, group, community, mine, theirs, party, image };
   values.invitation = (await bob.run("invite", "create")).link;
   return { mirror, ada, bob, invite, values };

@@ -138,8 +138,9 @@ const median = (all) => all?.filter(Number.isFinite).sort((a, b) => a - b)[all.f
 after(() => {
   for (const [face, byScale] of Object.entries(samples)) {
     const [usual, large = {}] = SCALES.map((scale) => byScale[scale]);
-    const all = Object.keys(usual).map((call) => ({ call, usual: median(usual[call]), large: median(large[call] ?? usual[call]) }));
+    const all = Object.keys(usual).map((call) => ({ call, usual: median(usual[call]), large: median(large[call]) }));
     const timed = all.filter(({ usual, large }) => usual && large);
+    if (!timed.length) continue;
     const print = (title, rows) => {
       console.log(`\n${face}: ${title}, in milliseconds at ${SCALES.join(" and ")} times the usual size`);
       for (const row of rows.slice(0, SHOWN))
