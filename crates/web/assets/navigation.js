@@ -176,7 +176,8 @@ function show({ url, later = [] }, page, isTraversal) {
       history.replaceState(state, "");
     }
   });
-  if (history.state?.scroll !== undefined) restoreScroll();
+  // This follows the mutation observer of `dates.js`, whose texts can take another line.
+  if (history.state?.scroll !== undefined) queueMicrotask(restoreScroll);
   dispatchEvent(new Event("visit"));
   return completed;
 }
