@@ -11,6 +11,8 @@ const FIRST_DOWNLOAD_BYTES = 3_500_000;
 test("a newcomer chats after 3.5 MB, and a page that needs more waits for it", { timeout: 300_000 }, async (t) => {
   // Chromium caches nothing from a host whose certificate it does not trust.
   const host = Object.assign(await staticHost(t, { isPlain: true }), { withheld: LATE_FILES.filter((name) => name !== "es.bin") });
+  // Withholding these late files too would take all six of the browser's connections.
+  host.broken = ["icon-512.png", "push-worker.js"];
   const { ada, invite } = await club(t);
   const onHost = async (...flags) => `${host.url}#${(await invite(...flags)).split("#")[1]}`;
   const { id: group } = await ada.run("chat", "create", "Choir");

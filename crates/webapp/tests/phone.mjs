@@ -10,7 +10,7 @@ import { Computer, folder, until } from "./native.mjs";
 
 export const require = createRequire(join(process.env.OURSPACE_PEERS, "node/x.js"));
 
-export const LATE_FILES = ["rest.bin", "help.bin", "de.bin", "es.bin", "ar.bin", "icon-512.png", "push-worker.js"];
+export const LATE_FILES = ["rest.bin", "help.bin", "de.bin", "es.bin", "ar.bin"];
 
 // A photo or video. All but huge ones have noise, which does not compress.
 export function sample(name, size, frames = 1) {
